@@ -149,7 +149,7 @@ devbox-down: ## remove the devbox
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
   faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'artifacts-test&' e2e-quick:700 artifacts-test:10
-SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-upstream test-server-upgrade test-template test-machines test-terraform test-kind-image test-kvm test-ironic test-openstack fuzz conformance-kubernetes soak
+SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-upstream test-server-upgrade test-template test-machines test-terraform test-kind-image test-kvm test-ironic test-openstack test-ec2 fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -324,8 +324,8 @@ e2e: images ## test real clusters in long and repeated cases
 	@hack/install run lxd test
 	$(E2E)
 
-kvm-short test-devices test-ironic test-kvm test-openstack: export PLEIAD = $(CURDIR)/bin/pleiad
-kvm-short test-ironic test-kvm test-openstack: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+kvm-short test-devices test-ec2 test-ironic test-kvm test-openstack: export PLEIAD = $(CURDIR)/bin/pleiad
+kvm-short test-ec2 test-ironic test-kvm test-openstack: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 
 .PHONY: kvm-short
 kvm-short: machine-image ## boot the node image on libvirt until its agent registers
@@ -336,6 +336,11 @@ kvm-short: machine-image ## boot the node image on libvirt until its agent regis
 test-devices: build ## pass emulated PCI devices through libvirt, on a host that is an emulated VM
 	@hack/install run test kvm
 	$(TEST) -count=1 -timeout 1h -v -run TestDevices ./test/kvm
+
+.PHONY: test-ec2
+test-ec2: machine-image ## test the driver against moto, an imitation of EC2, with real nodes behind it
+	@hack/install run lxd test kvm ec2
+	$(TEST) -count=1 -timeout 1h -v ./test/ec2
 
 .PHONY: test-ironic
 test-ironic: machine-image ## test the driver against a real Ironic, and deploy a node to an emulated machine

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/ec2"
 	"github.com/pleiad/pleiad/internal/hypervisor/ironic"
 	"github.com/pleiad/pleiad/internal/hypervisor/libvirt"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
@@ -81,7 +82,7 @@ func runServer(cmd *cobra.Command, s *serverSettings) error {
 	o.Kinds = kind.NewRegistry(kubernetes.Kind{}, kinds.Swarm())
 	o.Connectors = hypervisor.Connectors{
 		"ironic": ironic.Connector{}, "libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{},
-		"openstack": openstack.Connector{}, model.MachineDriver: &machine.Connector{},
+		"ec2": ec2.Connector{}, "openstack": openstack.Connector{}, model.MachineDriver: &machine.Connector{},
 	}
 	o.Version, o.Commit = version.Number, version.Commit()
 	o.Supervise = service{cmd.OutOrStdout(), o.Logger, hangups, s}.run

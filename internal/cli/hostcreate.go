@@ -29,10 +29,10 @@ type hostFlags struct {
 	brief bool
 }
 
-const driverUsage = "`DRIVER` of the hypervisor: lxd (also for Incus), libvirt (for KVM), vsphere, openstack, ironic or machine (default: as the address suggests, vsphere with a user name, or lxd)"
+const driverUsage = "`DRIVER` of the hypervisor: lxd (also for Incus), libvirt (for KVM), vsphere, openstack, ec2, ironic or machine (default: as the address suggests, vsphere with a user name, or lxd)"
 
 // driversOf names the drivers for hypervisors that people know by other names.
-var driversOf = map[string]string{"kvm": "libvirt", "qemu": "libvirt", "incus": "lxd", "esxi": "vsphere", "vcenter": "vsphere", "vmware": "vsphere"}
+var driversOf = map[string]string{"aws": "ec2", "amazon": "ec2", "kvm": "libvirt", "qemu": "libvirt", "incus": "lxd", "esxi": "vsphere", "vcenter": "vsphere", "vmware": "vsphere"}
 
 // addressHints say what the address of a host looks like, by driver.
 var addressHints = map[string]string{
@@ -41,11 +41,12 @@ var addressHints = map[string]string{
 	"vsphere":   " (vCenter or ESXi)",
 	"ironic":    " (the web server in front of Ironic)",
 	"openstack": " (Keystone, such as cloud.example:5000)",
+	"ec2":       ", such as ec2.eu-central-1.amazonaws.com",
 	"machine":   ` (a name from "pleiad machine list")`,
 }
 
 // userPrompts name what a driver takes in place of a user name.
-var userPrompts = map[string]string{"openstack": "ID of the application credential"}
+var userPrompts = map[string]string{"ec2": "ID of the access key", "openstack": "ID of the application credential"}
 
 const trustTokenHint = `Let the host listen with "lxc config set core.https_address :8443", or the same with incus.
 Create a trust token on the host with "lxc config trust add --name pleiad" or "incus config trust add pleiad".`

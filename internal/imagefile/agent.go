@@ -39,6 +39,22 @@ func CheckAgent(file io.ReaderAt, size int64) error {
 	return nil
 }
 
+// OpenDisk returns the content of a qcow2 disk. A crafted disk can be huge and slow, so a server must limit
+// how much it reads, and for how long.
+func OpenDisk(file io.ReaderAt, size int64) (*io.SectionReader, error) {
+	if err := checkQCOW2(io.NewSectionReader(file, 0, size)); err != nil {
+		return nil, err
+	}
+	disk, err := qcow2.Open(file, nil)
+	if err == nil {
+		err = disk.Readable()
+	}
+	if err != nil {
+		return nil, unusableQCOW2(err)
+	}
+	return io.NewSectionReader(disk, 0, disk.Size()), nil
+}
+
 func noAgent(image string) error {
 	return unsupported("the %s does not contain the Pleiad agent", image).
 		WithAction("install the package from 'pleiad image build KIND --format deb' in it, or leave out --cluster-type for a plain image; see /manual/hosts/images on the server")

@@ -105,7 +105,7 @@ func (l *Lab) Shell(t *testing.T, script string, args ...string) string {
 func (l *Lab) StartPleiad(t *testing.T, ip string) {
 	t.Helper()
 	address := net.JoinHostPort(ip, l.Values["PLEIAD_PORT"])
-	l.Start(t, "pleiad", os.Getenv("PLEIAD"), "server", "--data-dir", "server", "--listen", address, "--advertise", ip, "--ready-file", "ready")
+	l.Start(t, "pleiad", os.Getenv("PLEIAD"), "server", "--data-dir", "server", "--listen", address, "--advertise", ip, "--allow-local-containers", "--ready-file", "ready")
 	l.Shell(t, `timeout 120 sh -c 'until [ -s ready ]; do sleep 0.1; done'
 		pleiad -n target set https://$1 --fingerprint $(cat ready)
 		pleiad -n target login --token-file server/admin.token

@@ -13,6 +13,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere/vspheretest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/test/lxdimage"
 )
 
 const (
@@ -51,7 +52,7 @@ func container(id string) string { return "pleiad-" + id }
 func (g *guests) PowerOn(vm vspheretest.VM) ([]string, error) {
 	ctx := context.Background()
 	// Without a name, addresses and user data in the spec, the guest depends on guestinfo.
-	spec := hypervisor.VMSpec{ID: vm.ID, ImageID: imageID, Node: true}
+	spec := hypervisor.VMSpec{ID: vm.ID, ImageID: lxdimage.ID, Node: true}
 	for _, nic := range vm.NICs {
 		spec.Networks = append(spec.Networks, model.VMNetwork{Network: g.bridge, MACAddress: nic.MAC})
 	}

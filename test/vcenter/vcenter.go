@@ -26,6 +26,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere/vspheretest"
+	"github.com/pleiad/pleiad/test/lxdimage"
 )
 
 // timeout limits each operation on LXD.
@@ -86,7 +87,7 @@ func (l *Lab) start(ctx context.Context, o Options) error {
 	if err := os.WriteFile(g.path(rpctool), []byte(rpctoolScript), 0o755); err != nil {
 		return err
 	}
-	if err := loadImage(ctx, g.lxd, o.Image, filepath.Join(o.Dir, "bin", "kubectl")); err != nil {
+	if err := lxdimage.Load(ctx, g.lxd, o.Image, filepath.Join(o.Dir, "bin", "kubectl")); err != nil {
 		return fmt.Errorf("load %s: %w", o.Image, err)
 	}
 	if l.VCenter, err = l.simulate(vspheretest.Options{Listen: o.VCenter, Password: o.Password, Guests: g, Clusters: 2}); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/subnets"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -31,13 +32,13 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 	defer c.transport.CloseIdleConnections()
 	in := &inspection{cloud: c}
 	if len(c.regions) > 1 {
-		in.offer(regionSetting, c.settings.region, c.regions, true)
+		in.Offer(regionSetting, c.settings.region, c.regions, true)
 	}
 	if err := c.findServices(ctx); errors.Is(err, model.ErrorOf(model.CodeHostDriver)) {
-		in.fail("settings", err)
-		return in.report, nil
+		in.Fail("settings", err)
+		return in.HostReport, nil
 	} else if err != nil {
-		return in.report, err
+		return in.HostReport, err
 	}
 	for _, check := range []struct {
 		name string
@@ -47,37 +48,22 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 		{"security group", in.checkGroup}, {"volumes", in.checkVolumes}, {"quota", in.checkQuotas},
 	} {
 		if err := c.call(ctx, "check the "+check.name, queryTimeout, check.run); ctx.Err() != nil {
-			return in.report, err
+			return in.HostReport, err
 		} else if err != nil {
-			in.fail(check.name, err)
+			in.Fail(check.name, err)
 		}
 	}
-	return in.report, nil
+	return in.HostReport, nil
 }
 
 type inspection struct {
 	*cloud
-	report model.HostReport
-}
-
-func (in *inspection) add(check string, severity model.Severity, action, format string, args ...any) {
-	in.report.Findings = append(in.report.Findings, model.Finding{Check: check, Severity: severity, Message: fmt.Sprintf(format, args...), Action: action})
-}
-
-func (in *inspection) fail(check string, err error) {
-	cause := model.AsError(err)
-	in.add(check, model.SeverityError, cause.Action, "%s", cause.Message)
-}
-
-func (in *inspection) offer(setting model.HostSetting, value string, values []string, required bool) {
-	if value == "" && len(values) > 1 {
-		in.report.Choices = append(in.report.Choices, model.HostChoice{HostSetting: setting, Values: values, Required: required})
-	}
+	driverkit.Report
 }
 
 // choose offers the values of a setting that has none, and refuses those that do not exist.
 func (in *inspection) choose(setting model.HostSetting, existing []string, chosen ...string) error {
-	in.offer(setting, strings.Join(chosen, ""), existing, false)
+	in.Offer(setting, strings.Join(chosen, ""), existing, false)
 	for _, value := range chosen {
 		if value != "" && !slices.Contains(existing, value) {
 			return in.errorf("has nothing named %q for the setting %s", model.Clip(value), setting.Key).WithAction("correct it, or omit it to see the choices")
@@ -97,11 +83,11 @@ func (in *inspection) checkCredential(context.Context) error {
 	const replace = "create another with 'openstack application credential create pleiad --role member --role reader'"
 	switch slices.Sort(names); {
 	case slices.Contains(names, "admin"):
-		in.add("credential", model.SeverityWarning, replace, "it has the role admin, which reaches beyond project %s", in.project.Name)
+		in.Add("credential", model.SeverityWarning, replace, "it has the role admin, which reaches beyond project %s", in.project.Name)
 	case slices.Equal(names, []string{"reader"}):
-		in.add("credential", model.SeverityError, replace, "it has only the role reader, which cannot create servers")
+		in.Add("credential", model.SeverityError, replace, "it has only the role reader, which cannot create servers")
 	default:
-		in.add("credential", model.SeverityOK, "", "it has the roles %s in project %s", strings.Join(names, ", "), in.project.Name)
+		in.Add("credential", model.SeverityOK, "", "it has the roles %s in project %s", strings.Join(names, ", "), in.project.Name)
 	}
 	return err
 }
@@ -127,7 +113,7 @@ func (in *inspection) checkFlavors(ctx context.Context) error {
 	if len(offered) == 0 {
 		return in.errorf("has no flavor that nodes can use").WithAction("ask the cloud's administrator for one, or name one with special hardware in the setting %s", flavorsSetting.Key)
 	}
-	in.add("flavors", model.SeverityOK, "", "nodes can use %s", model.Count(len(offered), "flavor"))
+	in.Add("flavors", model.SeverityOK, "", "nodes can use %s", model.Count(len(offered), "flavor"))
 	return nil
 }
 
@@ -146,15 +132,15 @@ func (in *inspection) checkNetworks(ctx context.Context) error {
 		own := slices.DeleteFunc(slices.Clone(ranges), func(s subnets.Subnet) bool { return s.NetworkID != n.ID })
 		switch {
 		case len(own) != 1:
-			in.add("networks", model.SeverityWarning, "use a network with exactly one", "network %s has %s for IPv4", name, model.Count(len(own), "subnet"))
+			in.Add("networks", model.SeverityWarning, "use a network with exactly one", "network %s has %s for IPv4", name, model.Count(len(own), "subnet"))
 			continue
 		case n.ProjectID != in.project.ID:
-			in.add("networks", model.SeverityWarning, "use a network of the project, unless the cloud's policy allows that",
+			in.Add("networks", model.SeverityWarning, "use a network of the project, unless the cloud's policy allows that",
 				"network %s belongs to another project, so Neutron may refuse the ports of nodes", name)
 		default:
-			in.add("networks", model.SeverityOK, "", "network %s has the addresses %s and the MTU %d", name, own[0].CIDR, n.MTU)
+			in.Add("networks", model.SeverityOK, "", "network %s has the addresses %s and the MTU %d", name, own[0].CIDR, n.MTU)
 		}
-		in.report.Networks = append(in.report.Networks, describeNetwork(name, own[0]))
+		in.Networks = append(in.Networks, describeNetwork(name, own[0]))
 	}
 	return err
 }
@@ -181,7 +167,7 @@ func (in *inspection) checkGroup(ctx context.Context) error {
 
 func (in *inspection) checkVolumes(ctx context.Context) error {
 	if in.cinder.client == nil {
-		in.add("volumes", model.SeverityWarning, "keep data on other hosts", "the cloud has no Cinder, so nodes get no volumes or data disks")
+		in.Add("volumes", model.SeverityWarning, "keep data on other hosts", "the cloud has no Cinder, so nodes get no volumes or data disks")
 		return nil
 	}
 	types, err := all(ctx, volumetypes.List(in.cinder.client, nil), volumetypes.ExtractVolumeTypes)
@@ -216,14 +202,14 @@ func (in *inspection) checkQuotas(ctx context.Context) error {
 		cinder := storage.Absolute
 		uses["volumes"], uses["GB of volumes"] = [2]int{cinder.TotalVolumesUsed, cinder.MaxTotalVolumes}, [2]int{cinder.TotalGigabytesUsed, cinder.MaxTotalVolumeGigabytes}
 	}
-	before := len(in.report.Findings)
+	before := len(in.Findings)
 	for _, name := range slices.Sorted(maps.Keys(uses)) {
 		if used, limit := uses[name][0], uses[name][1]; 0 <= limit && limit <= used {
-			in.add("quota", model.SeverityWarning, raiseQuota, "the project has %d of %d %s", used, limit, name)
+			in.Add("quota", model.SeverityWarning, raiseQuota, "the project has %d of %d %s", used, limit, name)
 		}
 	}
-	if len(in.report.Findings) == before {
-		in.add("quota", model.SeverityOK, "", "no quota of the project is exhausted")
+	if len(in.Findings) == before {
+		in.Add("quota", model.SeverityOK, "", "no quota of the project is exhausted")
 	}
 	return nil
 }

@@ -2,13 +2,11 @@ package openstack
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/gophercloud/gophercloud/v2"
 	stack "github.com/gophercloud/gophercloud/v2/openstack"
@@ -25,40 +23,12 @@ import (
 type session struct {
 	host        driverkit.Host
 	settings    settings
-	transport   secure
+	transport   driverkit.HTTPS
 	fingerprint string
 	provider    *gophercloud.ProviderClient
 	project     tokens.Project
 	regions     []string
 	locks       driverkit.Locks // by the ID or the name of an object
-}
-
-// secure never sends a token without TLS. Behind a proxy, a service may put http into its links to further pages.
-type secure struct{ *http.Transport }
-
-func (s secure) RoundTrip(r *http.Request) (*http.Response, error) {
-	r = r.Clone(r.Context())
-	r.URL.Scheme = "https"
-	answer, err := s.Transport.RoundTrip(r)
-	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return nil, driverkit.Unconfirmed("certificate", untrusted.UnverifiedCertificates[0].Raw)
-	}
-	return answer, err
-}
-
-func newTransport(fingerprint string) (secure, error) {
-	t := secure{&http.Transport{
-		DialContext: (&net.Dialer{Timeout: driverkit.DialTimeout}).DialContext, TLSHandshakeTimeout: driverkit.DialTimeout,
-		ResponseHeaderTimeout: answerTimeout, IdleConnTimeout: time.Minute,
-	}}
-	if fingerprint == "" {
-		return t, nil
-	}
-	pin, err := driverkit.NewPin(fingerprint)
-	if err == nil {
-		t.TLSClientConfig, err = pin.TLSConfig(nil, nil)
-	}
-	return t, err
 }
 
 // signIn returns a cloud whose services are not open yet.
@@ -70,13 +40,11 @@ func signIn(ctx context.Context, t hypervisor.Target) (_ *cloud, err error) {
 	if c.settings, err = settingsOf(t.Metadata); err != nil {
 		return nil, err
 	}
-	if c.transport, err = newTransport(t.Fingerprint); err != nil {
+	if c.transport, err = driverkit.NewHTTPS(t.Fingerprint, answerTimeout); err != nil {
 		return nil, err
 	}
 	c.fingerprint, _ = pki.ParseFingerprint(t.Fingerprint) // the transport has checked it
-	// A redirect would take the token to another address.
-	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	c.provider = &gophercloud.ProviderClient{HTTPClient: http.Client{Transport: c.transport, CheckRedirect: stay}, RetryFunc: cloudkit.RetryOverloaded}
+	c.provider = &gophercloud.ProviderClient{HTTPClient: *c.transport.Client(), RetryFunc: cloudkit.RetryOverloaded}
 	c.provider.UseTokenLock()
 	if err = c.call(ctx, "open a session", queryTimeout, func(ctx context.Context) error { return c.authenticate(ctx, t) }); err != nil {
 		c.transport.CloseIdleConnections()

@@ -62,6 +62,12 @@ export const infrastructureTexts = {
         example: "qemu+ssh://pleiad@kvm1.example",
         address: "A URI that starts with qemu+ssh:// or qemu+tls://",
       },
+      ec2: {
+        example: "ec2.eu-central-1.amazonaws.com",
+        address: "The address of EC2 in your region",
+        user: "Access key ID",
+        secret: "Secret access key",
+      },
       ironic: { example: "ironic.example:6443", address: "The address of the web server in front of Ironic" },
       openstack: {
         example: "https://cloud.example:5000/v3",

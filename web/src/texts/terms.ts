@@ -6,6 +6,7 @@ export const terms: Dictionary = {
   lxd: "LXD or Incus",
   libvirt: "KVM",
   vsphere: "vSphere",
+  ec2: "Amazon EC2",
   openstack: "OpenStack",
   machine: "Own machine",
   sim: "Simulator",

@@ -1,0 +1,185 @@
+package ec2
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ebs"
+	ebstypes "github.com/aws/aws-sdk-go-v2/service/ebs/types"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/google/uuid"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
+)
+
+const (
+	// blockSize is the only size that EBS's direct API takes.
+	blockSize = 512 << 10
+	uploaders = 8
+	// abandonAfter is the time in minutes after which EBS cancels an upload that has stopped. It allows no shorter one.
+	abandonAfter = 10
+)
+
+// gibibytes rounds up to the unit of EBS.
+func gibibytes(size int64) int32 { return int32(max(1, (size+1<<30-1)>>30)) }
+
+func (s snapshots) list(ctx context.Context, filters ...types.Filter) ([]types.Snapshot, error) {
+	request := &ec2.DescribeSnapshotsInput{OwnerIds: []string{"self"}, Filters: filters, MaxResults: aws.Int32(pageSize)}
+	return all(ctx, ec2.NewDescribeSnapshotsPaginator(s.ec2, request), func(p *ec2.DescribeSnapshotsOutput) []types.Snapshot { return p.Snapshots })
+}
+
+// completed returns a complete snapshot with an ID and a use, or ErrNotFound.
+func (s snapshots) completed(ctx context.Context, id string, u use) (types.Snapshot, error) {
+	return first(s.list(ctx, append(s.ours(id, u), filter("status", "completed"))...))
+}
+
+// awaitComplete waits until volumes can be created from a snapshot.
+func (s snapshots) awaitComplete(ctx context.Context, id *string) (snapshot types.Snapshot, err error) {
+	err = await(ctx, func() (bool, error) {
+		if snapshot, err = first(s.list(ctx, filter("snapshot-id", aws.ToString(id)))); snapshot.State == types.SnapshotStateError {
+			return false, s.errorf("could not complete snapshot %s: %s", aws.ToString(id), aws.ToString(snapshot.StateMessage)).WithAction("try again")
+		}
+		return snapshot.State == types.SnapshotStateCompleted, ignoreGone(err)
+	})
+	return snapshot, err
+}
+
+// ensureUploaded returns the complete snapshot with a mark, and calls upload if there is none.
+func (s snapshots) ensureUploaded(ctx context.Context, m mark, upload func() (types.Snapshot, error)) (types.Snapshot, error) {
+	if snapshot, err := s.completed(ctx, m.id, m.use); !errors.Is(err, hypervisor.ErrNotFound) {
+		return snapshot, err
+	}
+	if err := s.deleteAll(ctx, m.id, m.use); err != nil { // an upload was interrupted
+		return types.Snapshot{}, err
+	}
+	return upload()
+}
+
+// upload creates a snapshot that starts with the content.
+func (s snapshots) upload(ctx context.Context, m mark, content *io.SectionReader) (snapshot types.Snapshot, err error) {
+	request := &ebs.StartSnapshotInput{VolumeSize: new(int64(gibibytes(content.Size()))), Encrypted: new(true), Timeout: aws.Int32(abandonAfter)}
+	for _, t := range s.tags(m) {
+		request.Tags = append(request.Tags, ebstypes.Tag{Key: t.Key, Value: t.Value})
+	}
+	started, err := s.ebs.StartSnapshot(ctx, request)
+	if err != nil {
+		return snapshot, err
+	}
+	count := int32((content.Size() + blockSize - 1) / blockSize)
+	if err = s.putBlocks(ctx, started.SnapshotId, content, count); err == nil {
+		_, err = s.ebs.CompleteSnapshot(ctx, &ebs.CompleteSnapshotInput{SnapshotId: started.SnapshotId, ChangedBlocksCount: &count})
+	}
+	if err == nil {
+		return s.awaitComplete(ctx, started.SnapshotId)
+	}
+	cleanUp, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
+	defer cancel()
+	_ = s.delete(cleanUp, started.SnapshotId) // or it becomes an orphan
+	return snapshot, err
+}
+
+// putBlocks also sends the blocks that have only zeros. On an encrypted volume, a missing block reads as random bytes.
+func (s snapshots) putBlocks(ctx context.Context, id *string, content io.ReaderAt, count int32) error {
+	group, running := errgroup.WithContext(ctx)
+	group.SetLimit(uploaders)
+	for index := int32(0); index < count && running.Err() == nil; index++ {
+		group.Go(func() error {
+			block := make([]byte, blockSize)
+			if _, err := content.ReadAt(block, int64(index)*blockSize); err != nil && !errors.Is(err, io.EOF) {
+				return driverkit.Local(fmt.Errorf("read block %d of the disk: %w", index, err))
+			}
+			sum := sha256.Sum256(block)
+			_, err := s.ebs.PutSnapshotBlock(running, &ebs.PutSnapshotBlockInput{
+				SnapshotId: id, BlockIndex: &index, BlockData: bytes.NewReader(block), DataLength: aws.Int32(blockSize),
+				Checksum: new(base64.StdEncoding.EncodeToString(sum[:])), ChecksumAlgorithm: ebstypes.ChecksumAlgorithmChecksumAlgorithmSha256,
+			})
+			return err
+		})
+	}
+	return cmp.Or(group.Wait(), ctx.Err())
+}
+
+type zeros struct{}
+
+func (zeros) ReadAt(p []byte, _ int64) (int, error) {
+	clear(p)
+	return len(p), nil
+}
+
+// blank returns the snapshot from which an installation's new disks are created. Without it, they would read as random
+// bytes, and nodes would refuse to format them. The caller must hold the lock useBlank.
+func (s snapshots) blank(ctx context.Context, owner string) (types.Snapshot, error) {
+	m := mark{use: useBlank, id: blankID(owner), owner: owner, name: "start of a new disk"}
+	return s.ensureUploaded(ctx, m, func() (types.Snapshot, error) {
+		return s.upload(ctx, m, io.NewSectionReader(zeros{}, 0, hypervisor.BlankSize))
+	})
+}
+
+func blankID(owner string) string { return uuid.NewSHA1(uuid.Nil, []byte(owner)).String() }
+
+// copyOf returns a snapshot of a volume for a new disk, and continues with one that an earlier attempt has started.
+func (s snapshots) copyOf(ctx context.Context, source types.Volume, spec hypervisor.DiskSpec) (types.Snapshot, error) {
+	started, err := first(s.list(ctx, append(s.ours(spec.ID, useCopy), filter("status", "pending", "completed"))...))
+	if errors.Is(err, hypervisor.ErrNotFound) {
+		var out *ec2.CreateSnapshotOutput
+		tagging := s.tagging(mark{use: useCopy, id: spec.ID, owner: spec.Owner, name: spec.Name}, types.ResourceTypeSnapshot)
+		if out, err = s.ec2.CreateSnapshot(ctx, &ec2.CreateSnapshotInput{VolumeId: source.VolumeId, TagSpecifications: tagging}); err == nil {
+			started.SnapshotId = out.SnapshotId
+		}
+	}
+	if err != nil {
+		return started, err
+	}
+	return s.awaitComplete(ctx, started.SnapshotId)
+}
+
+func (s snapshots) delete(ctx context.Context, id *string) error {
+	_, err := s.ec2.DeleteSnapshot(ctx, &ec2.DeleteSnapshotInput{SnapshotId: id}, despite("InvalidSnapshot.InUse")) // by an AMI that was just deregistered
+	return ignoreGone(err)
+}
+
+func (s snapshots) deleteAll(ctx context.Context, id string, u use) error {
+	list, err := s.list(ctx, s.ours(id, u)...)
+	for _, snapshot := range list {
+		if err := s.delete(ctx, snapshot.SnapshotId); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// strayID is the ID under which a snapshot without a use is listed as a disk.
+func strayID(snapshot types.Snapshot) string {
+	return uuid.NewSHA1(uuid.Nil, []byte(aws.ToString(snapshot.SnapshotId))).String()
+}
+
+// strays returns the snapshots that cost money, although no image or disk needs them. One that is pending will
+// complete or fail by itself.
+func (s snapshots) strays(ctx context.Context, disks []types.Volume) ([]types.Snapshot, error) {
+	list, err := s.list(ctx, s.ours(anyID, useImage, useCopy, useBlank)...)
+	if err != nil {
+		return nil, err
+	}
+	images, err := s.images(ctx, anyID)
+	return slices.DeleteFunc(list, func(snapshot types.Snapshot) bool {
+		switch m := markOf(snapshot.Tags); {
+		case snapshot.State != types.SnapshotStateCompleted:
+			return snapshot.State == types.SnapshotStatePending
+		case m.use == useImage:
+			return slices.ContainsFunc(images, func(i types.Image) bool { return aws.ToString(i.Name) == s.imageName(m.id) })
+		default:
+			return m.use == useBlank && hasDisksOf(disks, m.owner)
+		}
+	}), err
+}

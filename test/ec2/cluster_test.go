@@ -1,0 +1,145 @@
+package ec2
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/test/lab"
+)
+
+// register follows the guide up to the subnets, with a host for each zone.
+func (c *cloud) register(t *testing.T, zones ...string) {
+	t.Helper()
+	c.StartPleiad(t, gateway)
+	for _, zone := range zones {
+		target := c.target("pleiad", zone)
+		c.Values["SECRET"] = target.Password
+		c.Shell(t, `printenv SECRET >secret
+			pleiad -n host create --name $1 --driver ec2 --address $2 --fingerprint $3 --username $4 --password-file secret --metadata region=$5,vpc=$6,availability-zone=$5$1`,
+			zone, target.Address, target.Fingerprint, target.Username, region, c.VPC)
+	}
+	t.Log(c.Shell(t, `pleiad -n image create "$1" --name kubernetes --image_replication ON_DEMAND
+		pleiad -n flavor create --name node --kind vm --cost 'vm.cpu 2, vm.memory 2 GB'
+		pleiad -n subnet create --name zones --portgroups $2,$3,$4 --cidr 100.96.0.0/16 --gateway $6 --dns $6 --range 100.96.200.1-100.96.200.40
+		pleiad -n subnet create --name zonal --portgroups $5 --cidr 100.97.0.0/19 --gateway 100.97.0.1 --dns $6 --range 100.97.0.8-100.97.0.9
+		pleiad host check a`, os.Getenv("PLEIAD_MACHINE_IMAGE"), c.Subnets["a"], c.Subnets["b"], c.Subnets["c"], c.Subnets["a2"], gateway))
+}
+
+// receiver returns the node that the address of the cluster demo is routed to, and the hosts of its control plane.
+func (c *cloud) receiver(t *testing.T) (node model.VM, hosts []string) {
+	t.Helper()
+	var nodes []model.VM
+	lab.Check(t, json.Unmarshal([]byte(c.Shell(t, "pleiad -o json cluster list-vms demo")), &nodes))
+	for _, v := range nodes {
+		if v.Role == "master" {
+			hosts = append(hosts, v.Host)
+		}
+		if model.ConditionOf(v.Conditions, "AddressRouted").Status == "True" {
+			node = v
+		}
+	}
+	slices.Sort(hosts)
+	return node, hosts
+}
+
+func (c *cloud) awaitReady(t *testing.T, nodes int) {
+	t.Helper()
+	lab.Await(t, "the API to list the ready nodes", 5*time.Minute, func() bool {
+		return strings.Count(c.Shell(t, "./kubectl --kubeconfig kubeconfig --request-timeout 2s get nodes || true"), " Ready ") >= nodes
+	})
+}
+
+// failOver interrupts the node that receives the address, and waits until another one answers there.
+func (c *cloud) failOver(t *testing.T, interrupt, repair string) {
+	t.Helper()
+	before, _ := c.receiver(t)
+	began := time.Now()
+	c.Shell(t, interrupt, "pleiad-"+before.ID)
+	lab.Await(t, "the address to move", 3*time.Minute, func() bool {
+		now, _ := c.receiver(t)
+		return now.ID != before.ID
+	})
+	c.awaitReady(t, 2)
+	t.Logf("%s: another node answered after %s", interrupt, time.Since(began).Round(time.Second))
+	after, _ := c.receiver(t)
+	c.Shell(t, repair, "pleiad-"+before.ID)
+	lab.Await(t, "the first node to serve again", 3*time.Minute, func() bool {
+		return strings.Contains(c.Shell(t, "lxc exec $1 -- ip address", "pleiad-"+before.ID), before.Networks[0].Floating[0]+"/32")
+	})
+	if now, _ := c.receiver(t); now.ID != after.ID {
+		t.Errorf("got the address on %s, want it to stay on %s", now.Name, after.Name)
+	}
+}
+
+func (c *cloud) deleteCluster(t *testing.T) {
+	t.Helper()
+	if orphans := c.Shell(t, "pleiad -n cluster delete demo >&2; pleiad -n orphan list"); orphans != "" {
+		t.Errorf("got the orphans %s, want none", orphans)
+	}
+}
+
+// TestClusters runs real Kubernetes in containers that stand in for instances.
+func TestClusters(t *testing.T) {
+	c := startCloud(t)
+	socket := c.runContainers(t)
+	c.register(t, "a", "b", "c")
+	const create = "pleiad -n cluster create -n demo -k KUBERNETES --add-on none -v node \"$@\"; pleiad -n cluster kubeconfig demo --file kubeconfig --break-glass test"
+
+	t.Run("zones", func(t *testing.T) {
+		defer c.deleteCluster(t)
+		c.Shell(t, create, "--subnet-id", "zones", "--control-plane", "3", "-c", "1")
+		c.awaitReady(t, 4)
+		if _, hosts := c.receiver(t); !slices.Equal(hosts, []string{"a", "b", "c"}) {
+			t.Errorf("got the control plane on %v, want a node in each zone", hosts)
+		}
+		t.Log(c.Shell(t, "pleiad cluster check demo; pleiad cluster show demo"))
+		c.failOver(t, "lxc exec $1 -- pkill -STOP kube-apiserver", "lxc exec $1 -- pkill -CONT kube-apiserver")
+		c.failOver(t, "lxc stop --force $1", "lxc start $1")
+	})
+	t.Run("one-zone", func(t *testing.T) {
+		defer c.deleteCluster(t)
+		c.Shell(t, create, "--subnet-id", "zonal", "--control-plane", "3", "-c", "0")
+		c.awaitReady(t, 3)
+		c.failOver(t, "lxc exec $1 -- pkill -STOP kube-apiserver", "lxc exec $1 -- pkill -CONT kube-apiserver")
+	})
+	t.Run("pool-under-lxd", func(t *testing.T) {
+		defer c.deleteCluster(t)
+		c.Shell(t, `pleiad -n host create --name basement --driver lxd --address unix:$1 --metadata networks=$2
+			pleiad -n subnet create --name basement --portgroups $2 --cidr 100.98.0.0/24 --gateway 100.98.0.1 --dns $3 --unfiltered`, socket, datacenter, gateway)
+		c.Shell(t, create+"; pleiad -n cluster pool create demo cloud --subnet zones --count 2", "--subnet-id", "basement", "-c", "0")
+		c.awaitReady(t, 3)
+		lab.Mentions(t, c.Shell(t, "pleiad cluster check demo; ./kubectl --kubeconfig kubeconfig get nodes -o wide"), "100.98.0.", "100.96.")
+	})
+	lab.Mentions(t, c.Shell(t, "nft list counter ip $1 vrrp", bridge), "packets 0 ")
+	c.Shell(t, "pleiad -n image delete kubernetes")
+	c.isEmpty(t, 0)
+}
+
+// TestNodeBoots starts an emulated machine from the blocks that the driver has uploaded.
+func TestNodeBoots(t *testing.T) {
+	c := startCloud(t)
+	lab.CreateBridge(t, bridge, datacenter, gateway+"/15")
+	c.Values["BRIDGE"], c.Values["TAP"] = bridge, datacenter
+	c.Render(t, "machine.sh")
+	t.Cleanup(func() {
+		if c.Shell(t, "for file in qemu.pid dnsmasq.pid; do [ ! -s $file ] || kill $(cat $file); done"); t.Failed() {
+			t.Logf("end of the machine's console:\n%s", c.Shell(t, "tail -c 3000 console || true"))
+		}
+	})
+	launched := make(chan guest, 1)
+	c.serveMetadata(t, &guests{boot: func(g guest) error { launched <- g; return nil }, order: func(string, guest) error { return nil }})
+	c.register(t, "a")
+	c.Shell(t, "pleiad -n cluster create -n demo -k KUBERNETES --add-on none -c 0 -v node --subnet-id zones --no-wait")
+	lab.Await(t, "the instance", 10*time.Minute, func() bool { return len(launched) > 0 })
+	g := <-launched
+	c.Shell(t, `sh machine.sh "$@"`, *c.snapshots(t, "image")[0].SnapshotId, g.mac, g.address)
+	c.AwaitAgent(t, "demo-master-0", g.address+"/19")
+	inside := c.Shell(t, `pleiad -n node shell demo-master-0 -- sh -c 'findmnt /; lsblk --nodeps --output NAME,SERIAL; modprobe ena && lsmod' </dev/null`)
+	lab.Mentions(t, inside, "/dev/nvme", "vol0data", "\nena ")
+	c.deleteCluster(t)
+}
