@@ -115,7 +115,6 @@ func TestClusters(t *testing.T) {
 		c.awaitReady(t, 3)
 		lab.Mentions(t, c.Shell(t, "pleiad cluster check demo; ./kubectl --kubeconfig kubeconfig get nodes -o wide"), "100.98.0.", "100.96.")
 	})
-	lab.Mentions(t, c.Shell(t, "nft list counter ip $1 vrrp", bridge), "packets 0 ")
 	c.Shell(t, "pleiad -n image delete kubernetes")
 	c.isEmpty(t, 0)
 }

@@ -13,8 +13,8 @@
 //   - Adverts are sent every half second. Another node takes over within two seconds after
 //     a node fails, or after its check fails.
 //
-// On a host that routes floating addresses, no adverts leave a node. Each node has the address
-// while its check passes, and the controller routes the address to one of them.
+// On a host that routes floating addresses, no node has peers in its configuration. Each has the
+// address while its check passes, and the controller routes the address to one of them.
 //
 // The package is pure: it creates steps of plans. It is safe for concurrent use.
 package floating

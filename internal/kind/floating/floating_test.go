@@ -124,7 +124,7 @@ func TestRelease(t *testing.T) {
 	}
 }
 
-func TestRoutedNodeSendsNoAdverts(t *testing.T) {
+func TestRoutedNodeHasNoPeers(t *testing.T) {
 	routed := kind.Node{VM: &model.VM{Networks: []model.VMNetwork{{IPAddress: "10.0.0.1", Routed: true}}}}
 	config, _, _ := held(t, Hold(routed, endpoint, subnet, peers, check))
 	for name, want := range map[string]string{"unicast_peer": "10.0.0.9", "virtual_ipaddress": "10.0.0.9/32 dev INTERFACE", "track_script": "api"} {

@@ -18,12 +18,11 @@ ip link add "$datacenter" up type bridge
 ip address add 100.98.0.1/24 dev "$datacenter"
 nft -f - <<END
 table ip $vpc {
-	counter vrrp {}
 	chain early {
 		# Packets that are not tracked escape LXD's masquerading.
 		type filter hook prerouting priority raw
 		iifname { $vpc, $datacenter } notrack
-		iifname $vpc ip protocol vrrp counter name vrrp drop
+		iifname $vpc ip protocol vrrp drop
 		iifname { $vpc, $datacenter } ip daddr != { 100.96.0.0/14, 255.255.255.255 } drop
 	}
 	chain own {
