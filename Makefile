@@ -338,8 +338,10 @@ test-devices: build ## pass emulated PCI devices through libvirt, on a host that
 	$(TEST) -count=1 -timeout 1h -v -run TestDevices ./test/kvm
 
 .PHONY: test-ec2
+test-ec2: export PLEIAD_SWARM_IMAGE = $(CURDIR)/dist/swarm-$(SWARM)-all.tar
 test-ec2: machine-image ## test the driver against moto, an imitation of EC2, with real nodes behind it
 	@hack/install run lxd test kvm ec2
+	bin/pleiad image build swarm --version $(SWARM) --format lxd,qcow2 --file $$PLEIAD_SWARM_IMAGE --cache-dir $(CACHE)
 	$(TEST) -count=1 -timeout 1h -v ./test/ec2
 
 .PHONY: test-ironic

@@ -153,7 +153,7 @@ func (h *hostFlags) complete(p *prompter) (err error) {
 	case asking && spec.Driver == "lxd":
 		fmt.Fprintln(p.out, trustTokenHint)
 	case asking && spec.Driver != "" && h.clouds.file == "":
-		if err := p.ask(question{prompt: cmp.Or(userPrompts[spec.Driver], "User name"), value: &spec.Username, optional: true}); err != nil {
+		if err := p.ask(question{prompt: cmp.Or(userPrompts[spec.Driver], "User name"), value: &spec.Username, optional: userPrompts[spec.Driver] == ""}); err != nil {
 			return err
 		}
 	}

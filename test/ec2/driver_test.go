@@ -161,6 +161,9 @@ func testBadInput(t *testing.T, c *cloud) {
 		target.Metadata[key] = "typo"
 		lab.Mentions(t, inspect(t, target), "ERROR", "typo", key, choice)
 	}
+	regionless := c.target("pleiad", "a")
+	regionless.Metadata = nil
+	lab.Mentions(t, inspect(t, regionless), "settings ERROR", "also set region")
 	lab.Mentions(t, inspect(t, c.target("reader", "a")), "permissions ERROR", "ec2:CreateNetworkInterface, ec2:CreateVolume, ec2:CreateSecurityGroup", "IAM policy")
 	_, err := connect(t, c.target("reader", "a")).AssignAddresses(t.Context(), c.spec(newImage(), "a"))
 	lab.Refused(t, err, model.CodeHypervisorError, "(ec2:CreateSecurityGroup)")
@@ -269,7 +272,16 @@ func testAddresses(t *testing.T, c *cloud) {
 
 func testFaults(t *testing.T, c *cloud) {
 	d, image, ctx := connect(t, c.target("pleiad", "a")), newImage(), t.Context()
+	c.inject("", succeed, refuse(400, "Interrupted", ""), refuse(400, "Interrupted", ""))
+	lab.Mentions(t, fmt.Sprint(d.EnsureImage(ctx, image, c.disk(t))), "Interrupted")
+	if disks, err := d.Disks(ctx); len(disks) > 0 || err != nil {
+		t.Errorf("got %v, %v; want no orphan while an upload may be running", disks, err)
+	}
+	partial := *c.snapshots(t, "image")[0].SnapshotId
 	lab.Check(t, d.EnsureImage(ctx, image, c.disk(t)))
+	if got := c.snapshots(t, "image"); len(got) != 1 || *got[0].SnapshotId == partial {
+		t.Errorf("got %d snapshots, want only a new one in place of %s", len(got), partial)
+	}
 	spec, lag := c.spec(image, "a"), emptyPage("")
 	for code, action := range map[string]string{"VcpuLimitExceeded": "Service Quotas", "InsufficientInstanceCapacity": "another flavor or zone"} {
 		c.inject("ec2:RunInstances", refuse(map[bool]int{true: 400, false: 500}[code == "VcpuLimitExceeded"], code, "no more"))
@@ -331,6 +343,7 @@ func testInterruptions(t *testing.T, c *cloud) {
 			t.Fatalf("after %d changes: %v", changes, err)
 		}
 		c.inject("")
+		c.abandonUploads()
 		images, err := c.admin.DescribeImages(ctx, &ec2.DescribeImagesInput{Filters: filter("name", "*"+image.ID)})
 		if lab.Check(t, err); len(images.Images) > 0 { // the controller has a record of it
 			lab.Check(t, d.DeleteImage(ctx, image.ID))

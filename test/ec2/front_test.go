@@ -2,8 +2,10 @@ package ec2
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log"
@@ -37,20 +39,21 @@ type request struct {
 type fault func(w http.ResponseWriter, r request, pass func() *httptest.ResponseRecorder)
 
 // front serves TLS in front of moto, one request at a time. It adds what moto does not imitate: quotas, client
-// tokens, the checks of uploaded blocks, and secondary addresses that leave their former interface.
+// tokens, the states and the checks of uploads, and secondary addresses that leave their former interface.
 type front struct {
 	t     *testing.T
 	moto  *httputil.ReverseProxy
 	admin *ec2.Client
 	dir   string // has the content of snapshots
 
-	mu        sync.Mutex
-	used      map[string]bool
-	faults    map[string][]fault // by action, or "" for all changes
-	cpuQuota  int
-	tokens    map[string][]byte       // the first answer to each
-	blocks    map[string]map[int]bool // by snapshot
-	secondary map[string]string       // the interface, by address
+	mu         sync.Mutex
+	used       map[string]bool
+	faults     map[string][]fault // by action, or "" for all changes
+	cpuQuota   int
+	tokens     map[string][]byte       // the first answer to each
+	blocks     map[string]map[int]bool // by snapshot
+	incomplete map[string]string       // the state of snapshots
+	secondary  map[string]string       // the interface, by address
 	// changed is called after each successful request to EC2, with its answer.
 	changed func(r request, answer []byte)
 }
@@ -60,7 +63,8 @@ func newFront(t *testing.T, moto, dir string, admin *ec2.Client) *front {
 	proxy.ErrorLog = log.New(io.Discard, "", 0)
 	return &front{
 		t: t, moto: proxy, admin: admin, dir: dir, cpuQuota: 64, changed: func(request, []byte) {},
-		used: map[string]bool{}, faults: map[string][]fault{}, tokens: map[string][]byte{}, blocks: map[string]map[int]bool{}, secondary: map[string]string{},
+		used: map[string]bool{}, faults: map[string][]fault{}, tokens: map[string][]byte{}, blocks: map[string]map[int]bool{},
+		incomplete: map[string]string{}, secondary: map[string]string{},
 	}
 }
 
@@ -163,6 +167,7 @@ func (f *front) serve(r request) *httptest.ResponseRecorder {
 		if got, want := r.Header.Get("X-Amz-ChangedBlocksCount"), strconv.Itoa(len(f.blocks[path.Base(r.URL.Path)])); got != want {
 			f.t.Errorf("got a count of %s blocks, want %s", got, want)
 		}
+		delete(f.incomplete, path.Base(r.URL.Path))
 		w.WriteHeader(http.StatusAccepted)
 	case f.tokens[token] != nil && f.isGone(r, f.tokens[token]):
 		refuse(http.StatusBadRequest, "IdempotentParameterMismatch", "")(w, r, nil)
@@ -172,6 +177,7 @@ func (f *front) serve(r request) *httptest.ResponseRecorder {
 		r.Body = io.NopCloser(bytes.NewReader(r.body))
 		if f.moto.ServeHTTP(w, r.WithContext(f.t.Context())); w.Code < http.StatusMultipleChoices {
 			w.Body = bytes.NewBuffer(brokenMAC.ReplaceAllFunc(w.Body.Bytes(), repairMAC))
+			w.Body = bytes.NewBuffer(snapshotState.ReplaceAllFunc(w.Body.Bytes(), f.markIncomplete))
 			f.finish(r, w.Body.Bytes())
 		}
 	}
@@ -184,6 +190,21 @@ var brokenMAC = regexp.MustCompile(`02:00:00(:\d+02x){3}`)
 func repairMAC(broken []byte) []byte {
 	sum := sha256.Sum256(broken)
 	return fmt.Appendf(nil, "02:00:00:%02x:%02x:%02x", sum[0], sum[1], sum[2])
+}
+
+var snapshotState = regexp.MustCompile(`<snapshotId>[^<]*</snapshotId>\s*<volumeId>[^<]*</volumeId>\s*<status>completed`)
+
+func (f *front) markIncomplete(snapshot []byte) []byte {
+	return bytes.Replace(snapshot, []byte("completed"), []byte(cmp.Or(f.incomplete[element(snapshot, "snapshotId")], "completed")), 1)
+}
+
+// abandonUploads does what EBS does after ten minutes.
+func (f *front) abandonUploads() {
+	f.locked(func() {
+		for id := range f.incomplete {
+			f.incomplete[id] = "error"
+		}
+	})
 }
 
 // isGone reports whether the volume in an answer has been deleted.
@@ -206,7 +227,12 @@ func (f *front) finish(r request, answer []byte) {
 	if token := r.form.Get("ClientToken"); token != "" {
 		f.tokens[token] = answer
 	}
-	if r.action == "ec2:AssignPrivateIpAddresses" {
+	switch r.action {
+	case "ebs:StartSnapshot":
+		var started struct{ SnapshotID string }
+		_ = json.Unmarshal(answer, &started)
+		f.incomplete[started.SnapshotID] = "pending"
+	case "ec2:AssignPrivateIpAddresses":
 		address := r.form.Get("PrivateIpAddress.1")
 		former := f.secondary[address]
 		f.secondary[address] = r.form.Get("NetworkInterfaceId")

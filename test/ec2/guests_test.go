@@ -100,7 +100,7 @@ func (g *guests) route(args ...string) error {
 
 // runContainers starts a container for each instance, which has nothing but DHCP and the metadata service to go by.
 // It returns the socket of their LXD.
-func (c *cloud) runContainers(t *testing.T) string {
+func (c *cloud) runContainers(t *testing.T, image, kubectl string) string {
 	dir, err := os.MkdirTemp("/var/tmp", "plvpc") // LXD's sockets need a short path
 	lab.Check(t, err)
 	c.Render(t, "vpc.sh")
@@ -116,7 +116,7 @@ func (c *cloud) runContainers(t *testing.T) string {
 	lab.Check(t, err)
 	api := lxdapi.Unix(daemon.Socket)
 	t.Cleanup(func() { api.Close(); lab.Check(t, containers.Close()) })
-	lab.Check(t, lxdimage.Load(ctx, containers, os.Getenv("PLEIAD_MACHINE_IMAGE"), filepath.Join(c.Dir, "kubectl")))
+	lab.Check(t, lxdimage.Load(ctx, containers, image, kubectl))
 
 	isolate := func(i *lxdapi.InstancePut) bool {
 		i.Config["security.devlxd"], i.Devices["eth0"]["security.port_isolation"] = "false", "true"

@@ -19,7 +19,7 @@ import (
 // ID is that of the image which Load stores.
 const ID = "node"
 
-// Load gives LXD the root file system of an archive, and copies its kubectl to a file.
+// Load gives LXD the root file system of an archive, and copies its kubectl to a file unless that is "".
 func Load(ctx context.Context, lxd hypervisor.Driver, file, kubectl string) error {
 	f, err := os.Open(file)
 	if err != nil {
@@ -38,7 +38,7 @@ func Load(ctx context.Context, lxd hypervisor.Driver, file, kubectl string) erro
 		parts[string(format)] = hypervisor.Part{Reader: r, Size: r.Size()}
 	}
 	open := func() (hypervisor.Payload, error) { return hypervisor.Payload{Parts: parts}, nil }
-	if err := lxd.EnsureImage(ctx, hypervisor.Image{ID: ID}, open); err != nil {
+	if err := lxd.EnsureImage(ctx, hypervisor.Image{ID: ID}, open); err != nil || kubectl == "" {
 		return err
 	}
 

@@ -20,7 +20,11 @@ import (
 // Inspect implements hypervisor.Inspector.
 func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostReport, error) {
 	s, err := newSession(t)
-	if err != nil {
+	if errors.Is(err, model.ErrorOf(model.CodeHostDriver)) {
+		var report driverkit.Report
+		report.Fail("settings", err)
+		return report.HostReport, nil
+	} else if err != nil {
 		return model.HostReport{}, err
 	}
 	defer s.transport.CloseIdleConnections()

@@ -39,9 +39,15 @@ func (s snapshots) list(ctx context.Context, filters ...types.Filter) ([]types.S
 	return all(ctx, ec2.NewDescribeSnapshotsPaginator(s.ec2, request), func(p *ec2.DescribeSnapshotsOutput) []types.Snapshot { return p.Snapshots })
 }
 
+// find returns a snapshot with an ID, a use and one of the states, or ErrNotFound.
+func (s snapshots) find(ctx context.Context, id string, u use, states ...types.SnapshotState) (types.Snapshot, error) {
+	list, err := s.list(ctx, s.ours(id, u)...)
+	return first(slices.DeleteFunc(list, func(snapshot types.Snapshot) bool { return !slices.Contains(states, snapshot.State) }), err)
+}
+
 // completed returns a complete snapshot with an ID and a use, or ErrNotFound.
 func (s snapshots) completed(ctx context.Context, id string, u use) (types.Snapshot, error) {
-	return first(s.list(ctx, append(s.ours(id, u), filter("status", "completed"))...))
+	return s.find(ctx, id, u, types.SnapshotStateCompleted)
 }
 
 // awaitComplete waits until volumes can be created from a snapshot.
@@ -130,7 +136,7 @@ func blankID(owner string) string { return uuid.NewSHA1(uuid.Nil, []byte(owner))
 
 // copyOf returns a snapshot of a volume for a new disk, and continues with one that an earlier attempt has started.
 func (s snapshots) copyOf(ctx context.Context, source types.Volume, spec hypervisor.DiskSpec) (types.Snapshot, error) {
-	started, err := first(s.list(ctx, append(s.ours(spec.ID, useCopy), filter("status", "pending", "completed"))...))
+	started, err := s.find(ctx, spec.ID, useCopy, types.SnapshotStatePending, types.SnapshotStateCompleted)
 	if errors.Is(err, hypervisor.ErrNotFound) {
 		var out *ec2.CreateSnapshotOutput
 		tagging := s.tagging(mark{use: useCopy, id: spec.ID, owner: spec.Owner, name: spec.Name}, types.ResourceTypeSnapshot)

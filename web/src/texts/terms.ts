@@ -7,6 +7,7 @@ export const terms: Dictionary = {
   libvirt: "KVM",
   vsphere: "vSphere",
   ec2: "Amazon EC2",
+  vpc: "VPC",
   openstack: "OpenStack",
   machine: "Own machine",
   sim: "Simulator",
