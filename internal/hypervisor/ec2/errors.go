@@ -21,6 +21,8 @@ const (
 	runCheck    = "ask an operator to run 'pleiad host check HOST'"
 	raiseQuota  = "request an increase in Amazon's console under Service Quotas, or delete what is not needed"
 
+	retryOrGrantKey = "try again; if the account encrypts volumes with its own key, ask an operator to let Pleiad use it"
+
 	zoneIsFull = "InsufficientInstanceCapacity"
 )
 

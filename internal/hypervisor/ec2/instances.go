@@ -143,7 +143,7 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 		case state == pending:
 			began = true
 		case state == stopped && began:
-			err = d.errorf("could not start instance %s: %s", aws.ToString(i.InstanceId), reasonOf(i))
+			err = d.errorf("could not start instance %s: %s", aws.ToString(i.InstanceId), reasonOf(i)).WithAction(retryOrGrantKey)
 		case state == stopped: // asking again does no harm, and the list may lag
 			_, err = d.ec2.StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: []string{aws.ToString(i.InstanceId)}})
 		}

@@ -51,7 +51,7 @@ func (c compute) launchFailure(spec hypervisor.VMSpec, i types.Instance) error {
 		failure.Code = model.CodeInsufficientCapacity
 		return failure.WithAction(raiseQuota)
 	}
-	return failure.WithAction("try again; if the account encrypts volumes with its own key, ask an operator to let Pleiad use it")
+	return failure.WithAction(retryOrGrantKey)
 }
 
 func (d *Driver) launch(ctx context.Context, spec hypervisor.VMSpec) (instance types.Instance, _ error) {
@@ -67,7 +67,7 @@ func (d *Driver) launch(ctx context.Context, spec hypervisor.VMSpec) (instance t
 		return aws.ToString(card.MacAddress) != spec.Networks[0].MACAddress
 	})
 	if err != nil || len(cards) == 0 {
-		return instance, cmp.Or[error](err, d.errorf("has lost the network interface of VM %s", spec.Name))
+		return instance, cmp.Or[error](err, d.errorf("has lost the network interface of VM %s", spec.Name).WithAction("replace the node with 'pleiad node replace NODE'"))
 	}
 	card := cards[0].NetworkInterfaceId
 	request := d.compute.launchRequest(spec, image, types.InstanceNetworkInterfaceSpecification{NetworkInterfaceId: card})

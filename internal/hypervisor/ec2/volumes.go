@@ -132,7 +132,7 @@ func (v volumes) createFrom(ctx context.Context, spec hypervisor.DiskSpec, snaps
 	listed, cancel := context.WithTimeout(ctx, 2*queryTimeout)
 	defer cancel()
 	if _, err = awaitListed(listed, func() ([]types.Volume, error) { return v.volumesOf(listed, spec.ID) }); listed.Err() != nil && ctx.Err() == nil {
-		return v.errorf("has dropped the volume of disk %s", spec.ID).WithAction("if the account encrypts volumes with its own key, ask an operator to let Pleiad use it")
+		return v.errorf("has dropped the volume of disk %s", spec.ID).WithAction(retryOrGrantKey)
 	}
 	return err
 }
