@@ -57,7 +57,7 @@ func (d *Driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 			request := &ec2.AttachVolumeInput{InstanceId: i.InstanceId, VolumeId: volume.VolumeId, Device: new(freeDevice(i))}
 			_, err = d.ec2.AttachVolume(ctx, request, despite(instanceNotFound, "IncorrectState"))
 		}
-		return false, ignore(err, "VolumeInUse") // the next look shows by whom
+		return false, ignore(err, "VolumeInUse") // the next poll shows which instance has it
 	})
 }
 

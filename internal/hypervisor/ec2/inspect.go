@@ -161,7 +161,7 @@ func (in *inspection) checkQuotas(ctx context.Context) error {
 			return err
 		}
 		severity, action := model.SeverityOK, ""
-		if u.limit-u.used < 2 { // no instance type is smaller
+		if u.limit-u.used < 2 { // too little for a typical node
 			severity, action = model.SeverityWarning, raiseQuota
 		}
 		in.Add("quota", severity, action, "the account uses %d of %d %s in the region (%s)", u.used, u.limit, each.unit, each.code)

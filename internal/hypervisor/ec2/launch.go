@@ -44,7 +44,7 @@ func (d *Driver) CreateVM(ctx context.Context, spec hypervisor.VMSpec) (hypervis
 	return d.VM(ctx, spec.ID)
 }
 
-// launchFailure explains why EC2 has terminated a new instance. It checks volumes only after it has answered.
+// launchFailure explains why EC2 has terminated a new instance. EC2 checks the volumes only after it has accepted the request.
 func (c compute) launchFailure(spec hypervisor.VMSpec, i types.Instance) error {
 	failure := c.errorf("terminated the instance of VM %s as it started: %s", spec.Name, reasonOf(i))
 	if strings.Contains(reasonOf(i), "VolumeLimitExceeded") {
@@ -115,7 +115,7 @@ func (c compute) launchRequest(spec hypervisor.VMSpec, image ami, card types.Ins
 		NetworkInterfaces:   []types.InstanceNetworkInterfaceSpecification{card},
 		BlockDeviceMappings: []types.BlockDeviceMapping{{DeviceName: new(rootDevice), Ebs: root}},
 		UserData:            new(base64.StdEncoding.EncodeToString(spec.UserData)),
-		// With one hop, answers do not reach containers.
+		// With a limit of one hop, only containers on the node's own network can get a token.
 		MetadataOptions: &types.InstanceMetadataOptionsRequest{
 			HttpEndpoint: types.InstanceMetadataEndpointStateEnabled, HttpTokens: types.HttpTokensStateRequired, HttpPutResponseHopLimit: aws.Int32(1),
 		},

@@ -101,7 +101,7 @@ func isWorthRepeating(err error) aws.Ternary {
 	return aws.UnknownTernary
 }
 
-// despite retries a request with the errors that it gets until EC2 has caught up with an earlier change.
+// despite also retries a request after errors with these codes, which EC2 returns until it has caught up with an earlier change.
 func despite(codes ...string) func(*ec2.Options) {
 	return func(o *ec2.Options) { o.Retryer = awsretry.AddWithErrorCodes(o.Retryer, codes...) }
 }

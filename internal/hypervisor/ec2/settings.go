@@ -63,7 +63,7 @@ func settingsOf(t hypervisor.Target) (settings, error) {
 // offers reports whether the settings allow an instance type.
 func (s settings) offers(name string) bool {
 	return slices.ContainsFunc(s.types, func(pattern string) bool {
-		matches, _ := path.Match(pattern, name) // a malformed pattern matches nothing, which Inspect reports
+		matches, _ := path.Match(pattern, name) // a malformed pattern matches nothing
 		return matches
 	})
 }

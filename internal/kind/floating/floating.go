@@ -6,8 +6,8 @@
 //     same network could take each other's addresses. Adverts that do not come from a peer
 //     are ignored.
 //   - A node without peers has the floating address itself as its peer, because keepalived
-//     would fall back to multicast without any. The node only sends adverts while it has
-//     the address, so they never leave it.
+//     would fall back to multicast without any. Its adverts stay on the node, except for
+//     one that it may send just before it takes the address. Other nodes ignore that one.
 //   - A node keeps the address when another one returns, so that a failure interrupts
 //     connections once and not twice.
 //   - Adverts are sent every half second. Another node takes over within two seconds after
@@ -103,7 +103,7 @@ func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []net
 		track = tracking
 	}
 	if IsRouted(node) {
-		subnet = nil // most of it is behind the node's gateway
+		subnet = nil // the address gets /32, because other zones are behind the gateway
 	} else if len(peers) > 0 {
 		names = nil
 		for _, p := range peers {

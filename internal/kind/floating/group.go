@@ -51,7 +51,7 @@ func (g Group) Hold(n *nodestate.State, endpoint netip.Addr, subnet *model.Subne
 	return Hold(*n.Node, endpoint, subnet, peers, check)
 }
 
-// Admits reports whether n may run keepalived: it already does, it exchanges no adverts, or each
+// Admits reports whether n may run keepalived: it already does, its address is routed, or each
 // working node that runs it has n as a peer.
 func (g Group) Admits(n *nodestate.State) bool {
 	return n.ToldTo(StepHold) || IsRouted(*n.Node) || !slices.ContainsFunc(g, func(m Member) bool {

@@ -20,8 +20,8 @@ func YieldToQuorum(check, quorum, own, endpoint string) string {
 	return fmt.Sprintf(yieldScript, check, quorum, own, endpoint)
 }
 
-// RequireQuorum is like YieldToQuorum for a node that IsRouted. Such a node cannot ask who else has the
-// endpoint, so a cluster without a quorum loses it.
+// RequireQuorum is like YieldToQuorum for a node whose address is routed. Such a node cannot find out whether
+// another one has the endpoint, so a cluster without a quorum loses it.
 func RequireQuorum(check, quorum string) string {
 	return fmt.Sprintf("( %s\n) && ( %s\n)", check, quorum)
 }
