@@ -21,6 +21,7 @@ IMAGE := dist/kubernetes-$(KUBERNETES).tar
 MACHINE_IMAGE := dist/kubernetes-$(KUBERNETES)-all.tar
 SWARM := v26.1.5
 SWARM_IMAGE := dist/swarm-$(SWARM).tar
+SWARM_MACHINE_IMAGE := dist/swarm-$(SWARM)-all.tar
 # The image builder's cache; see docs/develop/node-images.md. Remove it to build from scratch.
 CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pleiad/nodeimage
 
@@ -85,6 +86,12 @@ swarm-image: build ## build the Docker Swarm node image
 	@hack/install image
 	@mkdir -p $(dir $(SWARM_IMAGE))
 	bin/pleiad image build swarm --version $(SWARM) --file $(SWARM_IMAGE) --cache-dir $(CACHE)
+
+.PHONY: swarm-machine-image
+swarm-machine-image: build ## build the Docker Swarm node image for LXD and KVM
+	@hack/install image disk
+	@mkdir -p $(dir $(SWARM_MACHINE_IMAGE))
+	bin/pleiad image build swarm --version $(SWARM) --format lxd,qcow2 --file $(SWARM_MACHINE_IMAGE) --cache-dir $(CACHE)
 
 # A folder's image is named after the folder. IMAGE_FLAGS takes flags such as --source.
 .PHONY: kind-image
@@ -306,7 +313,7 @@ e2e-quick: images ## run the scenarios on real clusters, except the slow ones
 	$(E2E) -quick -skip-scenarios '$(SLOW_SCENARIOS)'
 
 # These do not fit the budget of e2e-quick. hack/check runs each when its code changes.
-SLOW_SCENARIOS := company-network company-services lifecycle moves nodes own-network pool-subnet settings shared-etcd spares vsphere
+SLOW_SCENARIOS := company-network company-services containers lifecycle moves nodes own-network pool-subnet settings shared-etcd spares vsphere
 
 .PHONY: slow-scenarios
 slow-scenarios: ## run the scenarios that e2e-quick leaves out
@@ -314,10 +321,10 @@ slow-scenarios: ## run the scenarios that e2e-quick leaves out
 
 .PHONY: scenario
 scenario: image swarm-image $(if $(filter vsphere,$(NAME)),machine-image) ## run the scenarios in NAME on real clusters
-	@hack/install run lxd test
+	@hack/install run lxd test $(if $(filter containers,$(NAME)),compose)
 	$(if $(NAMED_KINDS),$(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(NAMED_KINDS)')
 	$(E2E) -quick -run TestScenarios -scenarios '$(or $(NAME),$(error set NAME, such as lifecycle; see docs/develop/testing.md))'
-NAMED_KINDS = $(filter $(addprefix kinds/,$(NAME) $(if $(filter spares,$(NAME)),nomad postgresql) $(if $(filter company-services,$(NAME)),nomad)),$(SCENARIO_KINDS))
+NAMED_KINDS = $(filter $(addprefix kinds/,$(NAME) $(if $(filter spares,$(NAME)),nomad postgresql) $(if $(filter company-services,$(NAME)),nomad) $(if $(filter containers,$(NAME)),valkey)),$(SCENARIO_KINDS))
 
 .PHONY: e2e
 e2e: images ## test real clusters in long and repeated cases
@@ -338,10 +345,9 @@ test-devices: build ## pass emulated PCI devices through libvirt, on a host that
 	$(TEST) -count=1 -timeout 1h -v -run TestDevices ./test/kvm
 
 .PHONY: test-ec2
-test-ec2: export PLEIAD_SWARM_IMAGE = $(CURDIR)/dist/swarm-$(SWARM)-all.tar
-test-ec2: machine-image ## test the driver against moto, an imitation of EC2, with real nodes behind it
+test-ec2 test-kvm: export PLEIAD_SWARM_IMAGE = $(CURDIR)/$(SWARM_MACHINE_IMAGE)
+test-ec2: machine-image swarm-machine-image ## test the driver against moto, an imitation of EC2, with real nodes behind it
 	@hack/install run lxd test kvm ec2
-	bin/pleiad image build swarm --version $(SWARM) --format lxd,qcow2 --file $$PLEIAD_SWARM_IMAGE --cache-dir $(CACHE)
 	$(TEST) -count=1 -timeout 1h -v ./test/ec2
 
 .PHONY: test-ironic
@@ -358,7 +364,7 @@ test-openstack: machine-image ## test the driver against real services of OpenSt
 	$(TEST) -count=1 -timeout 1h -v ./test/openstack
 
 .PHONY: test-kvm
-test-kvm: machine-image ## test real VMs, and a cluster on libvirt
+test-kvm: machine-image swarm-machine-image ## test real VMs, a cluster and containers on libvirt
 	@hack/install run lxd test kvm lxd-vm storage-servers
 	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
 

@@ -247,6 +247,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Clusters.VMs(ctx, id); return err },
 		func() error { _, err := c.Clusters.History(ctx, id); return err },
 		func() error { _, err := c.Projects.MonitoringCredential(ctx, id); return err },
+		func() error { _, err := c.Projects.DockerCredential(ctx, id); return err },
 		func() error { _, err := c.Clusters.Credential(ctx, id); return err },
 		func() error { _, err := c.Clusters.BreakGlass(ctx, id, types.BreakGlassSpec{Reason: "a"}); return err },
 		func() error { _, err := c.VMs.List(ctx, id); return err },

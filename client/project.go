@@ -29,3 +29,8 @@ func (p Projects) Create(ctx context.Context, tenantID string, spec types.Projec
 func (p Projects) Update(ctx context.Context, id string, spec types.LimitsSpec) (*types.Task, error) {
 	return p.c.update(ctx, at("projects", id), spec)
 }
+
+// DockerCredential creates a short-lived client certificate for a project's Docker endpoint.
+func (p Projects) DockerCredential(ctx context.Context, id string) (*types.ClusterCredential, error) {
+	return post[types.ClusterCredential](ctx, p.c, at("projects", id, "docker", "credentials"), nil)
+}

@@ -47,6 +47,10 @@ type VM struct {
 	Devices Devices `json:"devices,omitempty"`
 	// Whether the VM is a spare node, which belongs to a warm pool until a cluster takes it.
 	Spare bool `json:"spare,omitempty"`
+	// Whether the VM runs a node image without belonging to a cluster, like the machine of a container.
+	Solo bool `json:"solo,omitempty"`
+	// Image of the container that the VM runs.
+	ContainerImage string `json:"containerImage,omitempty"`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	// Id of the VM on its host, once it has moved.

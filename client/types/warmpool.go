@@ -47,7 +47,7 @@ type WarmPoolCreateSpec struct {
 	Size int `json:"size"`
 	// Serve only this tenant, with its hosts and subnets. Default: all tenants.
 	TenantID string `json:"tenantId,omitempty"`
-	// Keep spare nodes like those of this role, such as worker, instead of clusters.
+	// Keep spare nodes like those of this role, such as worker, instead of clusters. With the type SWARM, the role container keeps machines for containers.
 	SpareRole string `json:"spareRole,omitempty"`
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/audit"
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
+	"github.com/pleiad/pleiad/internal/docker/imagecache"
 	"github.com/pleiad/pleiad/internal/input/flagvalue"
 	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/model"
@@ -60,6 +61,7 @@ func (s *serverSettings) flags() *pflag.FlagSet {
 	f.StringVar(&o.IdentityProviders, "identity-providers", "", "YAML `FILE` with OpenID Connect and LDAP providers; see /manual/operate/identity-providers on the server")
 	f.Var((*auditLog)(&o.AuditLog), "audit-log", "`DESTINATION` of audit entries as JSON lines: a file to append to, or syslog[:SOCKET]")
 	f.Uint32Var(&o.BackupLimitGB, "backup-limit", backups.DefaultLimit>>30, "total size of each project's cluster backups on the servers in `GB`")
+	f.Uint32Var(&o.ContainerImageLimitGB, "container-image-limit", imagecache.DefaultLimit>>30, "total size of each project's container images on this server in `GB`")
 	f.DurationVar(&o.AuditRetention, "audit-retention", audit.DefaultRetention, "`DURATION` for which the store keeps audit entries")
 	f.Uint32Var(&o.AuditMaxEntries, "audit-max-entries", audit.DefaultMaxEntries, "`NUMBER` of audit entries beyond which the store drops some early")
 	f.StringVar(&o.Downloads, "downloads", "", "`DIRECTORY` with the command line for users to download (default: ../share/pleiad/downloads, seen from this program)")

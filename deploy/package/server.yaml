@@ -46,6 +46,9 @@ data-dir: /var/lib/pleiad/server
 # The total size of each project's cluster backups on the servers, in GB.
 #backup-limit: 10
 
+# The total size of each project's container images on this server, in GB.
+#container-image-limit: 10
+
 # The lifetime of clusters' certificates. They are renewed after two thirds of it.
 #certificate-validity: 8760h
 

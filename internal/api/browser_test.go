@@ -47,6 +47,9 @@ func (fakePage) IssueClusterToken(context.Context, model.Caller, *model.Cluster)
 	return model.Token{}, nil
 }
 func (fakePage) Prolong(t model.Token) (model.Token, error) { return t, nil }
+func (fakePage) ResumeByID(ctx context.Context, id string) (model.Caller, error) {
+	return namedTokens{}.Authenticate(ctx, id)
+}
 func (fakePage) ResumeForCluster(ctx context.Context, _, token string) (model.Caller, error) {
 	return namedTokens{}.Authenticate(ctx, token)
 }

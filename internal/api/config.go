@@ -53,6 +53,8 @@ type Config struct {
 	Current func(context.Context) error
 	// Audit records a request that changes something or hands out credentials.
 	Audit AuditLog
+	// Docker serves the projects' Docker endpoints.
+	Docker Docker
 	// Page has the files of the web page.
 	Page fs.FS
 	// Manual serves /manual. If nil, the server has no manual.

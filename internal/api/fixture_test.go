@@ -128,6 +128,7 @@ type fixture struct {
 
 func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) Config {
 	return Config{
+		Docker: fakeDocker{},
 		Services: Services{
 			Files: fakeFiles{c}, Previews: fakePage{c}, History: fakePage{c}, Usage: fakePage{c}, Consoles: fakePage{c}, Watcher: fakePage{c}, Browsers: fakePage{c},
 			Tenants: fakeTenants{c}, ResourceTickets: fakeTickets{c}, Projects: fakeProjects{c}, Roles: fakeRoles{c},

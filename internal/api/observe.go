@@ -22,6 +22,7 @@ import (
 	"github.com/pleiad/pleiad/internal/api/compat"
 	"github.com/pleiad/pleiad/internal/api/page"
 	"github.com/pleiad/pleiad/internal/control/base/preconditions"
+	"github.com/pleiad/pleiad/internal/docker"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -114,6 +115,10 @@ var methods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.Met
 
 // dispatch finds the route of a request. It ignores trailing slashes.
 func (s *server) dispatch(w http.ResponseWriter, r *http.Request) {
+	if holder, ok := docker.HolderOf(r); ok && s.Docker != nil {
+		serveDocker(s, w, r, holder)
+		return
+	}
 	if trimmed := strings.TrimRight(r.URL.Path, "/"); trimmed != "" && trimmed != r.URL.Path {
 		u := *r.URL
 		u.Path, u.RawPath = trimmed, strings.TrimRight(u.RawPath, "/")
@@ -213,17 +218,22 @@ type recorder struct {
 
 func (w *recorder) WriteHeader(status int) {
 	if w.status == 0 && (status >= http.StatusOK || status == http.StatusSwitchingProtocols) {
-		w.status = status
-		if w.withheld = w.answering(status); w.withheld != nil {
-			for _, name := range []string{"Set-Cookie", "Location", "Content-Length", "Content-Disposition"} {
-				w.Header().Del(name)
-			}
-			w.status = w.withheld.Code.Status()
-			writeError(w.ResponseWriter, w.withheld)
-		}
+		w.decide(status)
 	}
 	if w.withheld == nil {
 		w.ResponseWriter.WriteHeader(status)
+	}
+}
+
+// decide records the status, or sends the error that replaces the answer.
+func (w *recorder) decide(status int) {
+	w.status = status
+	if w.withheld = w.answering(status); w.withheld != nil {
+		for _, name := range []string{"Set-Cookie", "Location", "Content-Length", "Content-Disposition"} {
+			w.Header().Del(name)
+		}
+		w.status = w.withheld.Code.Status()
+		writeError(w.ResponseWriter, w.withheld)
 	}
 }
 
@@ -239,8 +249,12 @@ func (w *recorder) Write(p []byte) (int, error) {
 	return min(n, len(p)), err
 }
 
-// Hijack keeps a WebSocket from opening after its answer was withheld.
+// Hijack keeps a stream from opening after its answer was withheld. A handler that has not answered yet
+// is about to switch protocols.
 func (w *recorder) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	if w.status == 0 {
+		w.decide(http.StatusSwitchingProtocols)
+	}
 	if w.withheld != nil {
 		return nil, nil, w.withheld
 	}

@@ -225,6 +225,7 @@ var table = []struct {
 	{"POST /v1/disks/{id}/assign", projectWriters, "/v1/disks/persistent-disk/assign", `{"clusterId":"cluster"}`},
 	{"DELETE /v1/disks/{id}", projectWriters, "/v1/disks/persistent-disk", ""},
 	{"GET /v1/disks/{id}/tasks", projectReaders, "/v1/disks/persistent-disk/tasks", ""},
+	{"POST /v1/projects/{id}/docker/credentials", projectWriters, "/v1/projects/project/docker/credentials", ""},
 	{"POST /v1/projects/{id}/monitoring/credentials", projectWriters + " tenant-viewer project-viewer", "/v1/projects/project/monitoring/credentials", ""},
 	{"GET /cluster/v1/metrics", addOnsOnly, "", ""},
 	{"GET /cluster/v1/volumes", addOnsOnly, "", ""},

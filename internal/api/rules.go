@@ -76,6 +76,8 @@ var rules = map[string]rule{
 	"GET /v1/kubectl/.well-known/openid-configuration": {audience: public},
 	"POST /v1/kubectl/token":                           {audience: login}, // its handler requires connect on the cluster
 
+	"POST /v1/projects/{id}/docker/credentials": dockerRule,
+
 	"POST /v1/projects/{id}/cluster-previews": need(policy.Create, projects),
 	"GET /v1/clusters/{id}/history":           need(policy.View, clusters),
 	"GET /v1/clusters/{id}/usage":             need(policy.View, clusters),

@@ -65,6 +65,7 @@ func newServer(cfg Config) *server {
 	sessionRoutes(s)
 	kubeconfigRoutes(s)
 	accessFileRoutes(s)
+	dockerCredentialRoute(s)
 	insightRoutes(s)
 	fileRoutes(s)
 	eventRoutes(s)

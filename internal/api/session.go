@@ -19,6 +19,8 @@ import (
 // Browsers is the service that renews sessions for the web page and for its kubeconfigs.
 type Browsers interface {
 	Resume(ctx context.Context, refreshToken string) (model.Caller, error)
+	// ResumeByID returns the holder of a token, for a caller who has proved to hold it in another way.
+	ResumeByID(ctx context.Context, tokenID string) (model.Caller, error)
 	IssueClusterToken(ctx context.Context, caller model.Caller, cl *model.Cluster) (model.Token, error)
 	ResumeForCluster(ctx context.Context, clusterID, token string) (model.Caller, error)
 	// Prolong returns a session's token with an access token that lasts as long as the session.

@@ -27,18 +27,22 @@ type envFlags struct {
 }
 
 func (f *envFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.dir, "dir", "", "`DIRECTORY` for the files (default: with your other cached credentials)")
-	c.Flags().StringVar(&f.shell, "shell", "", "`SHELL` to print commands for: sh, fish, powershell or cmd (default: the one in use)")
-	must(c.RegisterFlagCompletionFunc("shell", cobra.FixedCompletions(workstation.Shells, cobra.ShellCompDirectiveNoFileComp)))
+	f.addOutput(c)
 	f.emergency.addFlags(c)
 }
 
-// directory returns the absolute path of --dir, or else of a cluster's directory under parent.
-func (f *envFlags) directory(parent, clusterID string) (string, error) {
-	return filepath.Abs(cmp.Or(f.dir, filepath.Join(parent, url.PathEscape(clusterID))))
+func (f *envFlags) addOutput(c *cobra.Command) {
+	c.Flags().StringVar(&f.dir, "dir", "", "`DIRECTORY` for the files (default: with your other cached credentials)")
+	c.Flags().StringVar(&f.shell, "shell", "", "`SHELL` to print commands for: sh, fish, powershell or cmd (default: the one in use)")
+	must(c.RegisterFlagCompletionFunc("shell", cobra.FixedCompletions(workstation.Shells, cobra.ShellCompDirectiveNoFileComp)))
 }
 
-// shownEnv is the output of "cluster env" for programs.
+// directory returns the absolute path of --dir, or else of an object's directory under parent.
+func (f *envFlags) directory(parent, id string) (string, error) {
+	return filepath.Abs(cmp.Or(f.dir, filepath.Join(parent, url.PathEscape(id))))
+}
+
+// shownEnv is the output of "cluster env" and "project docker-env" for programs.
 type shownEnv struct {
 	Variables map[string]string `json:"variables"`
 	Directory string            `json:"directory"`
@@ -79,20 +83,11 @@ func clusterEnv(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		shown := shownEnv{Variables: map[string]string{}, Directory: dir, Files: slices.Sorted(maps.Keys(env.Files))}
+		shown := shownEnv{Directory: dir, Files: slices.Sorted(maps.Keys(env.Files))}
 		if renews := k.Has(types.FeatureKubeconfig) && flags.emergency.reason == ""; !renews {
 			shown.ExpiresTime = credential.ExpiresTime
 		}
-		if s.out.format.structured() {
-			for _, v := range variables {
-				shown.Variables[v.Name] = v.Value
-			}
-			return s.out.printDocument(shown)
-		}
-		if _, forPeople := terminal(s.out.w); forPeople {
-			defer fmt.Fprint(s.env.Stderr, envHint(shell.Evaluate(envCommand(c, args[0])), k.Example, shown.ExpiresTime))
-		}
-		return export(s.out.w, shell, variables)
+		return printEnvironment(s, shell, variables, shown, envHint(shell.Evaluate(envCommand(c, args[0])), k.Example, shown.ExpiresTime))
 	})
 	c.Long = `Get a credential for a cluster of any type, write it to files that only you can read, and
 print the environment variables that make the cluster's own client use it.
@@ -113,9 +108,28 @@ In cmd, run "chcp 65001" first if the directory's path has letters outside ASCII
 	return c
 }
 
+// printEnvironment prints the variables for a program or a shell. A person also gets a hint.
+func printEnvironment(s *session, shell workstation.Shell, variables []types.ClientVariable, shown shownEnv, hint string) error {
+	if s.out.format.structured() {
+		shown.Variables = map[string]string{}
+		for _, v := range variables {
+			shown.Variables[v.Name] = v.Value
+		}
+		return s.out.printDocument(shown)
+	}
+	if _, forPeople := terminal(s.out.w); forPeople {
+		defer fmt.Fprint(s.env.Stderr, hint)
+	}
+	return export(s.out.w, shell, variables)
+}
+
 // envCommand returns the command line that finds a cluster in the same way as c did.
 func envCommand(c *cobra.Command, cluster string) string {
-	line := "pleiad cluster env " + cluster
+	return withScope(c, "pleiad cluster env "+cluster)
+}
+
+// withScope adds the tenant and the project that c was given to a command line.
+func withScope(c *cobra.Command, line string) string {
 	for _, name := range []string{"tenant", "project"} {
 		if f := c.Flag(name); f != nil && f.Changed {
 			line += " --" + name + " " + f.Value.String()

@@ -3,8 +3,10 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,6 +22,13 @@ type dockerEnv struct {
 
 func dockerVariables(host, dir string) []types.ClientVariable {
 	return []types.ClientVariable{{Name: "DOCKER_HOST", Value: host}, {Name: "DOCKER_TLS_VERIFY", Value: "1"}, {Name: "DOCKER_CERT_PATH", Value: dir}}
+}
+
+func dockerEnvironment(host string, c *types.ClusterCredential) types.ClientEnvironment {
+	return types.ClientEnvironment{
+		Variables: dockerVariables(host, types.ClientDir),
+		Files:     map[string]string{"ca.pem": c.CA, "cert.pem": c.Certificate, "key.pem": c.Key},
+	}
 }
 
 // clusterDockerEnv returns the predecessor of "cluster env", whose directory and output scripts rely on.
@@ -42,10 +51,7 @@ func clusterDockerEnv(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		variables, err := installEnvironment(ctx, types.ClientEnvironment{
-			Variables: dockerVariables(found.Endpoint, dir),
-			Files:     map[string]string{"ca.pem": credential.CA, "cert.pem": credential.Certificate, "key.pem": credential.Key},
-		}, credential, dir)
+		variables, err := installEnvironment(ctx, dockerEnvironment(found.Endpoint, credential), credential, dir)
 		if err != nil {
 			return err
 		}
@@ -81,4 +87,54 @@ func dockerCredential(ctx context.Context, api *client.Client, c *types.Cluster,
 		return nil, refusal
 	}
 	return credential, nil
+}
+
+func projectDockerEnv(s *session) *cobra.Command {
+	var flags envFlags
+	c := &cobra.Command{
+		Use: "docker-env [PROJECT]", Short: "Set up docker to run containers in a project", Args: args(0, 1), ValidArgsFunction: projects.complete(s),
+		Long: `Get a client certificate for a project's Docker endpoint, write it to files that only you can read,
+and print the environment variables that make docker use it. Each container then runs in a VM of its own.
+
+The certificate expires after one hour. Run this command again to renew it.
+
+To apply the output in other shells than sh, bash and zsh, see "pleiad cluster env --help".`,
+		Example: `  eval "$(pleiad project docker-env)"`,
+	}
+	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		shell, err := s.shell(flags.shell)
+		if err != nil {
+			return err
+		}
+		project, err := namedOrCurrentProject(ctx, s, args)
+		if err != nil {
+			return err
+		}
+		dir, err := flags.directory(s.config.credentialDir(), project.ID)
+		if err != nil {
+			return err
+		}
+		credential, err := api.Projects.DockerCredential(ctx, project.ID)
+		if err != nil {
+			return err
+		}
+		env := dockerEnvironment(credential.Endpoint, credential)
+		variables, err := installEnvironment(ctx, env, credential, dir)
+		if err != nil {
+			return err
+		}
+		shown := shownEnv{Directory: dir, Files: slices.Sorted(maps.Keys(env.Files)), ExpiresTime: credential.ExpiresTime}
+		again := withScope(c, strings.Join(append([]string{"pleiad project docker-env"}, args...), " "))
+		return printEnvironment(s, shell, variables, shown, envHint(shell.Evaluate(again), "docker ps", shown.ExpiresTime))
+	})
+	flags.addOutput(c)
+	s.scope.addFlags(c, inProject)
+	return c
+}
+
+func namedOrCurrentProject(ctx context.Context, s *session, args []string) (ref, error) {
+	if len(args) == 0 {
+		return s.scope.project(ctx)
+	}
+	return projects.resolve(ctx, s, args[0])
 }

@@ -119,7 +119,7 @@ With --spare-role, keep single nodes booted instead. Any cluster that needs such
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVarP(&spec.Name, "name", "n", "", "`NAME` of the warm pool")
 		f.IntVar(&spec.Size, "size", 1, "`NUMBER` of clusters or spare nodes to keep ready")
-		f.StringVar(&spec.SpareRole, "spare-role", "", "keep spare nodes of this `ROLE`, such as worker, instead of clusters")
+		f.StringVar(&spec.SpareRole, "spare-role", "", "keep spare nodes of this `ROLE`, such as worker or container, instead of clusters")
 		f.StringVar(&tenant, "tenant", "", "`ID|NAME` of the only tenant to serve, with its hosts and subnets (default: all tenants)")
 	})
 	tenants.completeFlag(s, c, "tenant")

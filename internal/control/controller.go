@@ -29,6 +29,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/photon"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
+	"github.com/pleiad/pleiad/internal/control/cluster/solo"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/cluster/upgrades"
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
@@ -71,6 +72,8 @@ type Config struct {
 	Identity   *Identity
 	// Library loads the kinds that images carry. Without one, such images are refused.
 	Library kind.Library
+	// SoloRoles describe the nodes that belong to no cluster.
+	SoloRoles []kind.SoloRole
 	// NodeEndpoints are the URLs at which nodes reach this server.
 	NodeEndpoints []string
 	// StoreEndpoints are the URLs of an external etcd, which webhooks must not reach.
@@ -149,6 +152,7 @@ type Controller struct {
 	Monitoring *monitoring.Service
 	Pools      *pools.Service
 	WarmPools  *warm.Service
+	Solo       *solo.Service
 	Backups    *backups.Service
 	ChangeLogs *changelogs.Service
 	Buckets    *buckets.Service
@@ -235,7 +239,7 @@ func New(cfg Config) *Controller {
 		Base: base, Snapshot: cfg.Store.Snapshot, Installation: cfg.Identity.ID, Version: cfg.Version, ServerLimit: cmp.Or(cfg.BackupLimit, backups.DefaultLimit),
 	}
 	logs := &changelogs.Core{Base: base, Buckets: storage, Dir: blob.Dir(cfg.ChangesDir)}
-	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler}
+	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler, SoloRoles: cfg.SoloRoles}
 	backupCore := &backups.Core{Base: base, Clusters: core, Buckets: storage, Logs: logs, Files: backups.NewFiles(storage, cfg.BackupDir, cfg.Replica, cfg.Peers)}
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
@@ -304,6 +308,7 @@ func New(cfg Config) *Controller {
 		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},
 		WarmPools:  warmPools,
+		Solo:       &solo.Service{Core: core, Writer: users, Call: switchboard.Call, Upgraded: cfg.Store.Upgraded},
 		Backups:    &backups.Service{Core: backupCore, Writer: users},
 		ChangeLogs: &changelogs.Service{Core: logs, Writer: users},
 		Buckets:    &buckets.Service{Registry: storage, Writer: users},

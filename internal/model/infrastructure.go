@@ -104,8 +104,8 @@ type NodeImage struct {
 // revision 1, the agent runs the lanes of a plan side by side, and nodes have safe defaults. From
 // revision 2, it streams backups, and relays the requests of scripts for them. From revision 3, it
 // takes its host name from its plan, as a spare node must. From revision 4, it answers calls for logs
-// and shells.
-const NodeRevision = 4
+// and shells. From revision 5, calls also reach Unix sockets.
+const NodeRevision = 5
 
 // ImageSetting is a setting of an image with its default value.
 type ImageSetting struct {

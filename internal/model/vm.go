@@ -53,6 +53,9 @@ type VM struct {
 	Devices Devices `json:"devices,omitempty" doc:"PCI devices of the VM's flavor, by their PCI ID."`
 	// Spare is set while the VM is a spare node of the warm pool whose id is ProjectID.
 	Spare bool `json:"spare,omitempty" doc:"Whether the VM is a spare node, which belongs to a warm pool until a cluster takes it."`
+	// Solo is set in a node that belongs to no cluster, and in a spare that waits to become one.
+	Solo           bool   `json:"solo,omitempty" doc:"Whether the VM runs a node image without belonging to a cluster, like the machine of a container."`
+	ContainerImage string `json:"containerImage,omitempty" doc:"Image of the container that the VM runs."`
 	// WasSpare is set in a node that booted as a spare, with another name.
 	WasSpare bool `json:"wasSpare,omitempty" client:"-"`
 	// GaveWay is set in a spare that is being deleted, and whose capacity is already someone else's.
@@ -157,9 +160,12 @@ type ISO struct {
 	Size int64  `json:"size" doc:"Bytes."`
 }
 
-// IsNode reports whether the VM is a node of a cluster, or a spare one. Only its cluster or its
-// pool changes such a VM.
-func (v *VM) IsNode() bool { return v.ClusterID != "" || v.Spare }
+// IsNode reports whether the VM has an agent that takes plans from the controller.
+func (v *VM) IsNode() bool { return v.Solo || !v.IsStandalone() }
+
+// IsStandalone reports whether the VM belongs to neither a cluster nor a warm pool. It then holds its own
+// quota, and users can change it.
+func (v *VM) IsStandalone() bool { return v.ClusterID == "" && !v.Spare }
 
 // Boot returns the boot disk, or nil if the VM has none (for example, an unknown VM found on a host).
 func (v *VM) Boot() *AttachedDisk {

@@ -30,7 +30,7 @@ type WarmPoolCreateSpec struct {
 	ClusterCreateSpec
 	Size      int    `json:"size" minimum:"0" maximum:"100" doc:"Number of clusters or spare nodes to keep ready."`
 	TenantID  string `json:"tenantId,omitempty" maxLength:"64" doc:"Serve only this tenant, with its hosts and subnets. Default: all tenants."`
-	SpareRole string `json:"spareRole,omitempty" maxLength:"63" doc:"Keep spare nodes like those of this role, such as worker, instead of clusters."`
+	SpareRole string `json:"spareRole,omitempty" maxLength:"63" doc:"Keep spare nodes like those of this role, such as worker, instead of clusters. With the type SWARM, the role container keeps machines for containers."`
 }
 
 // WarmPoolResizeOperation changes the size of a warm pool.

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net"
 	"net/url"
+	"path"
 	"strings"
 	"sync"
 	"time"
@@ -116,7 +118,11 @@ func newCallee(ctx context.Context, r call.Request, dial DialFunc) callee {
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	conn, err := dial(ctx, "tcp", r.Address)
+	network := "tcp"
+	if path.IsAbs(r.Address) {
+		network, dial = "unix", new(net.Dialer).DialContext
+	}
+	conn, err := dial(ctx, network, r.Address)
 	if err != nil {
 		return absentCallee{err}
 	}
@@ -135,7 +141,14 @@ func (a absentCallee) serve(context.Context, *call.Conn) call.End {
 // remoteAddress is a connection that the node has made for a controller.
 type remoteAddress struct{ io.ReadWriteCloser }
 
-func (a remoteAddress) take(f call.Frame) { _, _ = a.Write(f.Data) } // serve notices a failure
+// take leaves it to serve to notice a failure.
+func (a remoteAddress) take(f call.Frame) {
+	if half, ok := a.ReadWriteCloser.(interface{ CloseWrite() error }); ok && f.EOF {
+		_ = half.CloseWrite()
+		return
+	}
+	_, _ = a.Write(f.Data)
+}
 
 func (a remoteAddress) serve(ctx context.Context, conn *call.Conn) call.End {
 	disconnect := func() { _ = a.Close() }

@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -188,5 +189,27 @@ func TestTunnel(t *testing.T) {
 	tunnel := must(conn.Tunnel(server.Listener.Addr().String()))(t)
 	if _, err := tunnel.Read(make([]byte, 1)); !strings.Contains(errText(err), "refused") {
 		t.Errorf("got %v, want the node's own error", err)
+	}
+}
+
+func TestTunnelToASocketEndsItsInput(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "s")
+	listener := must(new(net.ListenConfig).Listen(t.Context(), "unix", socket))(t)
+	defer listener.Close()
+	go func() {
+		if conn, err := listener.Accept(); err == nil {
+			all, _ := io.ReadAll(conn)
+			_, _ = conn.Write(all)
+			_ = conn.Close()
+		}
+	}()
+	conn, _ := calling(t)
+	tunnel := must(conn.Tunnel(socket))(t)
+	must(io.WriteString(tunnel, "echo"))(t)
+	if err := tunnel.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
+		t.Fatal(err)
+	}
+	if got := must(io.ReadAll(tunnel))(t); string(got) != "echo" {
+		t.Errorf("got %q, want echo", got)
 	}
 }

@@ -110,11 +110,14 @@ func (f *files) tlsConfig(own *tls.Config, dedicated bool) *tls.Config {
 		if c == nil || !forPeople || slices.Contains(hello.SupportedProtos, model.OwnCAProtocol) {
 			return own.GetConfigForClient(hello)
 		}
-		// People have no client certificates, so browsers must not ask them to choose one.
-		return &tls.Config{
-			MinVersion: own.MinVersion, NextProtos: own.NextProtos, SessionTicketsDisabled: true,
-			Certificates: []tls.Certificate{c.Certificate},
-		}, nil
+		config, err := own.GetConfigForClient(hello)
+		config.GetCertificate, config.Certificates = nil, []tls.Certificate{c.Certificate}
+		// Browsers must not ask people to choose a client certificate. They always name their protocols,
+		// whereas Docker's clients, which have one, do not.
+		if len(hello.SupportedProtos) > 0 {
+			config.ClientAuth = tls.NoClientCert
+		}
+		return config, err
 	}
 	return config
 }

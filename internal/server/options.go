@@ -72,6 +72,8 @@ type Options struct {
 	AuditMaxEntries uint32
 	// BackupLimitGB is the total size of each project's cluster backups; 0 means 10.
 	BackupLimitGB uint32
+	// ContainerImageLimitGB is the total size of each project's container images on this server; 0 means 10.
+	ContainerImageLimitGB uint32
 	// DrainTimeout is how long the server waits for open requests when it stops; 0 means
 	// 10 seconds.
 	DrainTimeout time.Duration

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,11 @@ import (
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/base/audit"
+	"github.com/pleiad/pleiad/internal/docker"
+	"github.com/pleiad/pleiad/internal/docker/imagecache"
+	"github.com/pleiad/pleiad/internal/docker/spec"
 	"github.com/pleiad/pleiad/internal/imagefile"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/server/localserver"
@@ -91,7 +96,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	hostname, _ := os.Hostname() // only for display: replicas are identified by id
 	name := fmt.Sprintf("%s:%d", hostname, port)
 	controller := control.New(control.Config{
-		Store: st, Kinds: o.Kinds, Library: new(declared.Library), Connectors: o.Connectors, Images: images, Identity: identity.control(),
+		Store: st, Kinds: o.Kinds, Library: new(declared.Library), SoloRoles: []kind.SoloRole{spec.Role}, Connectors: o.Connectors, Images: images, Identity: identity.control(),
 		NodeEndpoints: endpoints, StoreEndpoints: o.EtcdEndpoints, Replica: id, ReplicaName: name, Version: o.Version,
 		CertificateValidity: o.CertificateValidity, MachineIDs: o.machineIDs(), Peers: peers{identity, id}, Logger: o.Logger,
 		Providers: &files.providers, AuditRetention: o.AuditRetention, AuditMaxEntries: int(o.AuditMaxEntries), AuditExport: export,
@@ -115,7 +120,8 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	var open sync.WaitGroup // requests, and the links of nodes
 	config := apiConfig(ctx, o, st, identity, controller, files)
-	config.Links = &open
+	containers := docker.New(controller, o.containerImages(identity))
+	config.Links, config.Docker = &open, containers
 	handler := offered.before(api.New(config))
 	running, err := o.announce(ctx, controller, identity, files, sockets, endpoints)
 	if err != nil {
@@ -152,6 +158,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		wg.Go(func() { onceWritable(ctx, st, writeToken) })
 	}
 	wg.Go(func() { controller.Usage.Run(ctx, filepath.Join(o.DataDir, "usage.gob")) })
+	wg.Go(func() { containers.Run(ctx) })
 	if o.Started != nil {
 		o.Started(controller)
 	}
@@ -202,6 +209,11 @@ func (o *Options) announce(ctx context.Context, c *control.Controller, id *ident
 		o.Logger.Error(`cannot create the setup link; run "pleiad setup link"`, "error", err)
 	}
 	return r, nil
+}
+
+// containerImages returns the cache of the installation, which deletes the files of projects that it does not know.
+func (o *Options) containerImages(id *identity) *imagecache.Cache {
+	return &imagecache.Cache{Dir: filepath.Join(o.DataDir, "container-images", id.id), Limit: cmp.Or(int64(o.ContainerImageLimitGB)<<30, imagecache.DefaultLimit)}
 }
 
 // counted returns a handler that adds its open requests to a WaitGroup.

@@ -35,7 +35,7 @@ func usageCollector(st *store.Store, meter *usage.Meter) prometheus.CollectorFun
 		}
 		vms, _, _ := store.VMs.List(st, store.Query{})
 		for _, v := range vms {
-			if !v.IsNode() {
+			if v.IsStandalone() {
 				export("vm", v.ID, v.Name)
 			}
 		}

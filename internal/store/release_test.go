@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	_ "github.com/pleiad/pleiad/internal/control" // has collections of its own
+	_ "github.com/pleiad/pleiad/internal/docker" // it and the controller have collections of their own
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/store/backup"
 )
@@ -307,7 +307,8 @@ func sample(t *testing.T, name string) (v any, id string) {
 		t.Fatal(err)
 	}
 	fields := decoded(t, raw).(map[string]any)
-	for _, field := range []string{"id", "nodeId", "hostId", "clusterId"} {
+	own := map[string]string{"docker-containers": "machineId", "docker-volumes": "diskId"}[name]
+	for _, field := range []string{own, "id", "nodeId", "hostId", "clusterId"} {
 		if id, ok := fields[field].(string); ok {
 			return v, id
 		}

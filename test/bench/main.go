@@ -5,6 +5,7 @@
 //   - A cluster of one master and two workers, alternating with hack/by-hand
 //     on a private LXD daemon; also clusters of the other kinds, and standalone VMs.
 //   - pgbench on a PostgreSQL cluster, alternating with one set up by hand on the same nodes.
+//   - "docker run" in a project, alternating with the same command on a swarm's node.
 //   - Placement and the store, with the Go benchmarks of their packages.
 //   - The vSphere driver against a plain govmomi loop, on the simulator.
 //   - The server with 10,000 VMs on simulated hosts: memory, latencies, start-up.
@@ -50,7 +51,7 @@ type bench struct {
 func main() {
 	b := &bench{}
 	raw := flag.String("raw", "", "`FILE` for the full log")
-	parts := flag.String("parts", "cluster,postgresql,go,vsphere,scale,diff", "which parts to measure: cluster, postgresql, go, vsphere, scale, diff, fleet, replicas, large")
+	parts := flag.String("parts", "cluster,postgresql,containers,go,vsphere,scale,diff", "which parts to measure: cluster, postgresql, containers, go, vsphere, scale, diff, fleet, replicas, large")
 	endpoints := flag.String("endpoints", "", "`URLS` of the servers that simulated nodes connect to, comma separated (default: the measured server)")
 	flag.IntVar(&b.clusters, "clusters", 1000, "number of clusters (1 master, 2 workers) in the fleet; a multiple of 100")
 	flag.IntVar(&b.manyClusters, "many-clusters", 10_000, "number of clusters in the part large; a multiple of 1000")
@@ -126,7 +127,7 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 
 func (b *bench) parts() map[string]func(context.Context) error {
 	return map[string]func(context.Context) error{
-		"cluster": b.cluster, "postgresql": database{b}.measure, "go": b.benchmarks, "vsphere": b.vsphere,
+		"cluster": b.cluster, "postgresql": database{b}.measure, "containers": b.containers, "go": b.benchmarks, "vsphere": b.vsphere,
 		"scale": b.scale, "diff": differ{bench: b}.measure,
 		"fleet": fleets{b}.fleet, "replicas": fleets{b}.replicas, "large": fleets{b}.large,
 	}

@@ -11,15 +11,7 @@ import (
 
 // oneMoreWorker adds workers to a cluster one by one, alternately without and with a spare node.
 func (b *bench) oneMoreWorker(ctx context.Context, c *client.Client, project string) error {
-	done := func(task *types.Task, err error) (string, error) {
-		if err == nil {
-			task, err = c.Tasks.Wait(ctx, task.ID, nil)
-		}
-		if err != nil {
-			return "", err
-		}
-		return task.Entity.ID, nil
-	}
+	done := awaitTask(ctx, c)
 	spec := kubernetesSpec("growing", []string{})
 	cluster, err := done(c.Clusters.Create(ctx, project, spec))
 	if err != nil {
@@ -51,6 +43,19 @@ func (b *bench) oneMoreWorker(ctx context.Context, c *client.Client, project str
 	b.table.add(row{fmt.Sprintf("one more worker from a spare node, median of %d", b.pairs), seconds(with), "without " + seconds(without), ratio(with, without), "2 s"})
 	_, err = done(c.Clusters.DeleteWithVolumes(ctx, cluster))
 	return err
+}
+
+// awaitTask returns a function that waits for the task of a request, and returns the id of its object.
+func awaitTask(ctx context.Context, c *client.Client) func(*types.Task, error) (string, error) {
+	return func(task *types.Task, err error) (string, error) {
+		if err == nil {
+			task, err = c.Tasks.Wait(ctx, task.ID, nil)
+		}
+		if err != nil {
+			return "", err
+		}
+		return task.Entity.ID, nil
+	}
 }
 
 func awaitFilled(ctx context.Context, c *client.Client, id string) error {

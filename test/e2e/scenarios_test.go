@@ -51,6 +51,7 @@ func rounds(directory *idptest.LDAP) []round {
 			lab: []scenario{{"swarm", testSwarmBriefly}, {"company-network", testCompanyNetwork}},
 		},
 		{web: []scenario{{"company-services", testCompanyServices}}},
+		{web: []scenario{{"containers", testContainers}}},
 		{web: []scenario{{"moves", testMoves}}},
 		{web: []scenario{{"pool-subnet", testPoolSubnet}}},
 		{web: []scenario{{"settings", testSettings}}, lab: []scenario{{"own-network", testOwnNetwork}}},

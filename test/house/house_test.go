@@ -78,13 +78,15 @@ var rooms = [][]string{
 	{"internal/control/cluster/updates", "internal/control/cluster/actions"},
 	{"internal/control/cluster/clusters"},
 	{"internal/control/cluster/monitoring", "internal/control/cluster/logins", "internal/control/cluster/upgrades", "internal/control/cluster/servicing"},
-	{"internal/control/cluster/nodeaccess", "internal/control/cluster/workloads"},
+	{"internal/control/cluster/nodeaccess", "internal/control/cluster/solo", "internal/control/cluster/workloads"},
 	{"internal/control/cluster/pools", "internal/control/cluster/warm", "internal/control/cluster/backups", "internal/control/cluster/photon"},
 	{"internal/control/files/objects", "internal/control/files/rehearsal"},
 	{"internal/control/files/drift"},
 	{"internal/control/files/sets"},
 	{"internal/control"},
 	{"internal/control/controltest"},
+	{"internal/docker/spec", "internal/docker/imagecache"},
+	{"internal/docker"},
 	{"internal/api"},
 	{"client"},
 	{"internal/manifest/local"},
@@ -102,7 +104,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind"}
+var pure = []string{"internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind", "internal/docker/spec"}
 
 // impure packages lie inside pure rooms, but read files or flags.
 var impure = []string{"internal/manifest/local", "internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}

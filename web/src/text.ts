@@ -247,6 +247,7 @@ export const t = {
     start: "Start",
     stop: "Stop",
     restart: "Restart",
+    containerImage: "Container image",
     stopHelp: "This interrupts everything that runs on the VM.",
     stopFirst: (name: string) => `You must stop ${name} before you can delete it`,
     deleteHelp: "This deletes the VM and its boot disk. You cannot undo it.",

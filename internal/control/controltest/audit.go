@@ -134,7 +134,7 @@ func (w *World) AuditWithin(ctx context.Context) error {
 			take(c.ProjectID, c.Reserved)
 		}
 		for _, v := range vms {
-			if !v.IsNode() {
+			if v.IsStandalone() {
 				take(v.ProjectID, v.Cost)
 			}
 		}

@@ -2,7 +2,6 @@ package declared
 
 import (
 	"cmp"
-	_ "embed"
 	"slices"
 	"strconv"
 
@@ -10,12 +9,6 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
-
-//go:embed scripts/mount.sh
-var mountScript string
-
-//go:embed scripts/grow.sh
-var growScript string
 
 const (
 	stepMount = "mount"
@@ -47,7 +40,7 @@ func mountSteps(n *node, r *role) []plan.Step {
 		return nil
 	}
 	return []plan.Step{{ID: stepMount, Title: "Mount the data disk", Command: &plan.Command{
-		Argv: shell(mountScript, r.Disk.Path, cmp.Or(r.Disk.Owner, "root"), dataDisk(n).Serial), TimeoutSeconds: 600}}}
+		Argv: shell(diskspace.MountScript, r.Disk.Path, cmp.Or(r.Disk.Owner, "root"), dataDisk(n).Serial), TimeoutSeconds: 600}}}
 }
 
 // growSteps let the file system on a block device fill it. A new node does that too, because its
@@ -61,7 +54,7 @@ func growSteps(n *node, r *role) []plan.Step {
 		return nil
 	}
 	return []plan.Step{{ID: stepGrow, Title: "Enlarge the data disk's file system", Command: &plan.Command{
-		Argv: shell(growScript, r.Disk.Path, strconv.FormatInt(int64(d.CapacityGB)<<30, 10)), TimeoutSeconds: 600}}}
+		Argv: shell(diskspace.GrowScript, r.Disk.Path, strconv.FormatInt(int64(d.CapacityGB)<<30, 10)), TimeoutSeconds: 600}}}
 }
 
 // guardSteps keep a reserve on the data disk, if the role has a script that reacts to a full one.

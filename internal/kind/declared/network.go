@@ -1,7 +1,6 @@
 package declared
 
 import (
-	"net/url"
 	"slices"
 	"strings"
 
@@ -71,25 +70,6 @@ func (p *planner) rollOutEgress() []model.Condition {
 	})
 }
 
-// dockerHub is the only registry for which Docker supports mirrors.
-const dockerHub = model.DockerHub
-
-// mirrors returns the mirrors that Docker supports. The deployment may have others for other
-// cluster types.
-func mirrors(e model.Egress) []string {
-	for _, r := range e.RegistryMirrors {
-		if r.Registry == dockerHub {
-			return slices.DeleteFunc(slices.Clone(r.Endpoints), hasPath)
-		}
-	}
-	return nil
-}
-
-func hasPath(endpoint string) bool {
-	u, err := url.Parse(endpoint)
-	return err != nil || strings.Trim(u.Path, "/") != ""
-}
-
 // mirrorsStep makes a running Docker Engine reload its mirrors, which does not interrupt anything.
 func mirrorsStep(in scope, unit string) plan.Step {
 	return plan.Step{ID: egress.StepMirrors, Title: "Reload the Engine's registry mirrors", LogUnits: in.logs,
@@ -102,11 +82,11 @@ func (v validator) mirrors() error {
 		switch {
 		case v.spec.Egress.Runtime == "":
 			return v.unsupported("egress.registryMirrors")
-		case r.Registry != dockerHub:
-			return model.Errorf(model.CodeUnsupported, "egress.registryMirrors: the Docker Engine supports mirrors only for %s, not for %s", dockerHub, r.Registry).
+		case r.Registry != model.DockerHub:
+			return model.Errorf(model.CodeUnsupported, "egress.registryMirrors: the Docker Engine supports mirrors only for %s, not for %s", model.DockerHub, r.Registry).
 				WithAction("omit it, and use the mirror's name in image names")
-		case slices.ContainsFunc(r.Endpoints, hasPath):
-			return model.Errorf(model.CodeUnsupported, "egress.registryMirrors of %s: the Docker Engine does not support mirrors with a path", dockerHub).
+		case slices.ContainsFunc(r.Endpoints, egress.HasPath):
+			return model.Errorf(model.CodeUnsupported, "egress.registryMirrors of %s: the Docker Engine does not support mirrors with a path", model.DockerHub).
 				WithAction("use a separate host or port for the mirror")
 		}
 	}

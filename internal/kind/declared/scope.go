@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/egress"
 )
 
 // scope is all that a template or a script can see. Its exported names are part of the format; see
@@ -112,7 +113,7 @@ func (k *Kind) newScope(v *kind.View, failure *error) scope {
 	c, endpoint := v.Cluster, v.Addresses[kind.EndpointAddress]
 	s := scope{kind: k, secrets: v.Secrets, failure: failure, Cluster: clusterFacts{
 		Name: c.InternalName(), ID: c.ID, Endpoint: endpoint.String(), URL: k.spec.Endpoint.url(endpoint), PodCIDR: c.PodCIDR,
-		Mirrors: mirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain, ReadURL: k.spec.Endpoint.readURL(endpoint),
+		Mirrors: egress.DockerMirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain, ReadURL: k.spec.Endpoint.readURL(endpoint),
 		SearchDomains: v.Egress.SearchDomains,
 	}}
 	if v.Subnet != nil {

@@ -88,6 +88,9 @@ func (t *tunnel) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// CloseWrite tells the other end that no more data follows.
+func (t *tunnel) CloseWrite() error { return t.call.Send(Frame{EOF: true}) }
+
 func (t *tunnel) Close() error {
 	t.call.Close()
 	return nil

@@ -7,6 +7,8 @@ package call
 
 import (
 	"bufio"
+	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,7 +37,7 @@ type Frame struct {
 	Data []byte `json:"data,omitempty"`
 	// Stderr is the standard error of a program without a terminal.
 	Stderr []byte `json:"stderr,omitempty"`
-	// EOF ends the input of a program without a terminal.
+	// EOF ends the input of an address, or of a program without a terminal.
 	EOF bool `json:"eof,omitempty"`
 	// Size is the new size of the terminal.
 	Size *model.ConsoleSize `json:"size,omitempty"`
@@ -48,7 +50,7 @@ type Request struct {
 	Argv []string `json:"argv,omitempty"`
 	// Terminal gives the program a terminal of this size.
 	Terminal *model.ConsoleSize `json:"terminal,omitempty"`
-	// Address is a host and a TCP port.
+	// Address is a host and a TCP port, or the absolute path of a Unix socket.
 	Address string `json:"address,omitempty"`
 }
 
@@ -131,7 +133,7 @@ func (c *Conn) Send(f Frame) error {
 }
 
 // Receive waits for the next frame as long as the other end is alive.
-func (c *Conn) Receive() (f Frame, _ error) {
+func (c *Conn) Receive() (Frame, error) {
 	silence := time.AfterFunc(maxSilence, c.Close)
 	defer silence.Stop()
 	for c.lines.Scan() {
@@ -139,10 +141,24 @@ func (c *Conn) Receive() (f Frame, _ error) {
 			silence.Reset(maxSilence)
 			continue
 		}
-		if err := json.Unmarshal(c.lines.Bytes(), &f); err != nil {
+		f, err := decode(c.lines.Bytes())
+		if err != nil {
 			return f, fmt.Errorf("%w: %w", ErrLost, err)
 		}
 		return f, nil
 	}
-	return f, ErrLost
+	return Frame{}, ErrLost
+}
+
+// decode reads a frame that has only data without the JSON decoder, which would limit the speed of large copies.
+func decode(line []byte) (f Frame, err error) {
+	text, starts := bytes.CutPrefix(line, []byte(`{"data":"`))
+	if text, ends := bytes.CutSuffix(text, []byte(`"}`)); starts && ends {
+		if f.Data, err = base64.StdEncoding.AppendDecode(nil, text); err == nil {
+			return f, nil
+		}
+	}
+	f = Frame{}
+	err = json.Unmarshal(line, &f)
+	return f, err
 }

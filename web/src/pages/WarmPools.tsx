@@ -36,6 +36,12 @@ export const warmPoolSection: Section<Schema["WarmPool"]> = section({
   Detail: detail(warmPools, WarmPoolPage),
 });
 
+/** spareRoles adds the machines of containers, which boot the image of swarms. */
+const spareRoles = (kind: { type: string; roles: Role[] }) => [
+  ...kind.roles.map(({ name }) => name),
+  ...(kind.type === "SWARM" ? ["container"] : []),
+];
+
 function countIn(group: Role["group"], { template, spareRole }: WarmPool) {
   const role = roleIn(group, enabledKind(template.type));
   return role && !spareRole ? countOf(role, template) : undefined;
@@ -144,7 +150,7 @@ function WarmPoolForm({ kinds }: { kinds: Kind[] }) {
           name="keeps"
           options={[
             ["", t.cluster.title],
-            ...kind.roles.map(({ name }): Option => [name, t.warmPool.spares(name)]),
+            ...spareRoles(kind).map((name): Option => [name, t.warmPool.spares(name)]),
           ]}
         />
         <Select

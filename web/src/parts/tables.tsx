@@ -54,6 +54,7 @@ export const vmColumns: Column<VM>[] = [
     (vm) => clusters.get(vm.clusterId)?.name,
     (vm) => linkTo(clusters, vm.clusterId),
   ),
+  optional(t.vm.containerImage, (vm) => vm.containerImage),
   hostColumn,
   addressColumn,
   optional<VM>(t.field.size, sizeOf),

@@ -98,7 +98,7 @@ func (l *Ledger) ReturnImage(tx *store.Tx, img *model.Image) error {
 
 // ReturnVM releases the project quota that a VM uses.
 func (l *Ledger) ReturnVM(tx *store.Tx, v *model.VM) error {
-	if v.IsNode() {
+	if !v.IsStandalone() {
 		return l.returnNode(tx, v)
 	}
 	p, err := store.Projects.Get(tx, v.ProjectID)

@@ -36,6 +36,8 @@ type Planner struct {
 	Kinds   kind.Catalog
 	Ledger  *ledger.Ledger
 	Backups Backups
+	// SoloRoles are those that warm pools can keep spares for, in addition to the roles of kinds.
+	SoloRoles []kind.SoloRole
 }
 
 func (c *Planner) types() deployment.Types {

@@ -38,6 +38,7 @@ type Request struct {
 	subnet     *model.Subnet
 	additional []*model.Subnet   // of the nodes' further interfaces
 	ofPools    []*model.Subnet   // of the pools that are not in subnet
+	solo       *kind.SoloRole    // if the node will belong to no cluster
 	replacing  bool              // the node succeeds one that is about to be deleted
 	given      map[string]string // user-chosen addresses, by name
 	nodes      []kind.NodeSpec
@@ -204,6 +205,9 @@ func (r *Request) placement() placement.Request {
 		if control != nil && n.Role == control.Name && len(r.kind.Addresses(r.cluster)) > 0 {
 			node.Needs = []model.Capability{model.CapabilityFloatingAddresses}
 		}
+		if r.solo != nil {
+			node.Needs = []model.Capability{model.CapabilityStandaloneVMs}
+		}
 		if p := r.cluster.Pool(n.Pool); p != nil {
 			node.Tags = append(node.Tags, model.HostLabelTexts(p.HostLabels)...)
 			if p.ZoneID != "" {
@@ -303,7 +307,7 @@ func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 			ProjectID: r.project.ID, SourceImageID: r.image.ID,
 			Host:      host.Title(),
 			ClusterID: r.cluster.ID, Role: n.Role, Pool: n.Pool, Number: n.Number, Workload: n.Workload, Hardened: r.cluster.Hardened,
-			DataDisk: model.NodeDataDisk(n.DataDisk),
+			DataDisk: model.NodeDataDisk(n.DataDisk), Solo: r.solo != nil,
 			AttachedDisks: []model.AttachedDisk{{
 				ID: tasks.NewID(), Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: n.DiskFlavor,
 				State: model.DiskAttached, CapacityGB: int(requested.Disk >> 30), BootDisk: true,

@@ -29,24 +29,37 @@ func (c *Planner) Spares(p *model.Project, spec model.ClusterCreateSpec, role st
 	if err := r.plan(spec); err != nil || len(r.absent) > 0 {
 		return SpareOrder{}, cmp.Or(r.absent.err(), err)
 	}
+	if solo := c.SoloRole(role); solo != nil && solo.Type == r.cluster.Type {
+		return SpareOrder{r}, narrowToSolo(r, *solo)
+	}
 	described := kind.Describe(r.kind)
 	named := input.Find(described.Roles, role, func(o model.NodeRole) string { return o.Name })
 	if named == nil {
 		return SpareOrder{}, described.UnknownRole("spareRole", role)
 	}
-	role = named.Name
-	i := slices.IndexFunc(r.nodes, func(n kind.NodeSpec) bool { return n.Role == role })
+	return SpareOrder{r}, narrow(r, named.Name, named.Name)
+}
+
+// narrow leaves a request one node with a role, which is otherwise like those of the kind's role like.
+func narrow(r *Request, role, like string) error {
+	i := slices.IndexFunc(r.nodes, func(n kind.NodeSpec) bool { return n.Role == like })
 	if i < 0 {
-		return SpareOrder{}, model.Errorf(model.CodeInvalidEntity, "spareRole: a cluster with these settings has no node of the role %s", role).
-			WithAction("add --role %s=NUMBER", role)
+		return model.Errorf(model.CodeInvalidEntity, "spareRole: a cluster with these settings has no node of the role %s", like).
+			WithAction("add --role %s=NUMBER", like)
 	}
 	n := r.nodes[i]
 	r.nodes = []kind.NodeSpec{{Role: role, Flavor: n.Flavor, DiskFlavor: n.DiskFlavor, Workload: n.Workload}}
-	return SpareOrder{r}, r.Price()
+	return r.Price()
 }
 
 // Role returns the role as the kind spells it.
 func (o SpareOrder) Role() string { return o.request.nodes[0].Role }
+
+// Flavor returns that of the spares.
+func (o SpareOrder) Flavor() string { return o.request.nodes[0].Flavor }
+
+// Solo returns the role of spares for solo nodes, or nil.
+func (o SpareOrder) Solo() *kind.SoloRole { return o.request.solo }
 
 // Likeness returns that of the spares; see model.VM.Likeness.
 func (o SpareOrder) Likeness() string { return likenessOf(o.request, 0) }
@@ -119,7 +132,7 @@ func checkExistence(tx *store.Tx, r *Request) error {
 // likenessOf returns the likeness that a requested node will have.
 func likenessOf(r *Request, i int) string {
 	v := model.VM{SourceImageID: r.image.ID, Workload: r.nodes[i].Workload, Reserved: resourcesOf(r, i), Networks: networksOf(r, r.nodes[i], model.HostFacts{})}
-	v.Devices = devicesOf(r, i)
+	v.Devices, v.Solo, v.Role = devicesOf(r, i), r.solo != nil, r.nodes[i].Role
 	return v.Likeness()
 }
 

@@ -50,6 +50,7 @@ type Core struct {
 	// AddOnInputs supplies the add-ons that depend on more than their own cluster, by name.
 	AddOnInputs  map[string]func(*model.Cluster) (kind.AddOnInput, error)
 	DialFromNode updates.Dial
+	SoloRoles    []kind.SoloRole
 }
 
 // Service carries out operations on clusters.
@@ -79,7 +80,7 @@ func (c *Core) KindOf(cl *model.Cluster) (kind.Kind, error) { return c.Types().K
 
 // Planner returns the builder of requests for nodes.
 func (c *Core) Planner() *admission.Planner {
-	return &admission.Planner{Base: c.Base, Kinds: c.Kinds, Ledger: c.Ledger, Backups: c.Backups}
+	return &admission.Planner{Base: c.Base, Kinds: c.Kinds, Ledger: c.Ledger, Backups: c.Backups, SoloRoles: c.SoloRoles}
 }
 
 // Plan returns the cluster that a spec describes. It reserves and stores nothing.

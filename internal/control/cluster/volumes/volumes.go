@@ -75,7 +75,7 @@ func (s *Service) Create(ctx context.Context, cl *model.Cluster, spec model.Volu
 		}
 		id = task.Entity.ID
 	}
-	d, err := await(ctx, s.Store, store.Disks, id, func(d *model.Disk) bool { return d.State != model.DiskCreating && !d.Deleting })
+	d, err := tasks.Await(ctx, s.Store, store.Disks, id, func(d *model.Disk) bool { return d.State != model.DiskCreating && !d.Deleting })
 	switch {
 	case err != nil:
 		return model.Volume{}, err
@@ -170,7 +170,7 @@ func (s *Service) Delete(ctx context.Context, cl *model.Cluster, id string) erro
 	if err != nil {
 		return err
 	}
-	_, err = await(ctx, s.Store, store.Disks, id, untilGone)
+	_, err = tasks.Await(ctx, s.Store, store.Disks, id, tasks.UntilGone)
 	return err
 }
 
@@ -182,7 +182,7 @@ func (s *Service) Resize(ctx context.Context, cl *model.Cluster, id string, op m
 	if v, err := s.get(cl, id); err != nil || v.CapacityGB >= op.CapacityGB {
 		return v, err
 	}
-	if err := s.run(ctx, func() (*model.Task, error) { return s.Disks.Resize(ctx, cl.ID, id, op.CapacityGB) }); err != nil {
+	if err := tasks.Run(ctx, s.Store, func() (*model.Task, error) { return s.Disks.Resize(ctx, cl.ID, id, op.CapacityGB) }); err != nil {
 		return model.Volume{}, err
 	}
 	return s.get(cl, id)
@@ -193,7 +193,7 @@ func (s *Service) Attach(ctx context.Context, cl *model.Cluster, id string, to m
 	if to.Node == "" {
 		return model.Volume{}, model.Errorf(model.CodeInvalidEntity, "node must be given")
 	}
-	err := s.run(ctx, func() (*model.Task, error) {
+	err := tasks.Run(ctx, s.Store, func() (*model.Task, error) {
 		if v, err := s.get(cl, id); err != nil || v.Node == to.Node {
 			return nil, err
 		}
@@ -211,7 +211,7 @@ func (s *Service) Attach(ctx context.Context, cl *model.Cluster, id string, to m
 
 // Detach detaches a volume if the named node has it, or from any node if none is named.
 func (s *Service) Detach(ctx context.Context, cl *model.Cluster, id string, from model.VolumeAttachment) (model.Volume, error) {
-	err := s.run(ctx, func() (*model.Task, error) {
+	err := tasks.Run(ctx, s.Store, func() (*model.Task, error) {
 		d, err := disks.Owned(s.Store, cl.ID, id)
 		if err != nil || len(d.VMs) == 0 {
 			return nil, err
@@ -221,7 +221,7 @@ func (s *Service) Detach(ctx context.Context, cl *model.Cluster, id string, from
 		case err != nil || from.Node != "" && v.Name != from.Node:
 			return nil, store.IgnoreNotFound(err)
 		case v.Deleting: // the deletion detaches it
-			_, err := await(ctx, s.Store, store.VMs, v.ID, untilGone)
+			_, err := tasks.Await(ctx, s.Store, store.VMs, v.ID, tasks.UntilGone)
 			return nil, err
 		}
 		return s.VMs.Detach(ctx, cl.ID, v.ID, id)

@@ -10,8 +10,10 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/cluster/solo"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/store"
@@ -39,6 +41,8 @@ type spareKeeper struct {
 	w     *reconcile.Writer
 	pool  *model.WarmPool
 	order admission.SpareOrder
+	// solo is nil if the spares are for clusters.
+	solo *kind.SoloRole
 	// refused is why no spare can be built from the pool's template.
 	refused error
 	stock
@@ -55,6 +59,9 @@ func (r *Reconciler) keepSpares(ctx context.Context, w *reconcile.Writer, pool *
 	k := &spareKeeper{Reconciler: r, w: w, pool: pool}
 	if k.order, k.refused = r.Planner().Spares(project, pool.Template, pool.SpareRole); isInternal(k.refused) {
 		return stock{}, k.refused
+	}
+	if k.refused == nil {
+		k.solo = k.order.Solo()
 	}
 	leaving := false
 	for _, v := range all { // the oldest first
@@ -94,7 +101,11 @@ func (k *spareKeeper) adjust(ctx context.Context, leaving bool) error {
 	if err := k.checkAddresses(freeAddresses + 1); err != nil {
 		return err
 	}
-	return k.order.Add(tasks.ForStaff(ctx), k.w, k.spares, bootSteps)
+	steps := bootSteps
+	if k.solo != nil { // prepare adds its steps
+		steps = nil
+	}
+	return k.order.Add(tasks.ForStaff(ctx), k.w, k.spares, steps)
 }
 
 func (k *spareKeeper) checkAddresses(needed int) error {
@@ -112,7 +123,11 @@ func (k *spareKeeper) review(ctx context.Context, v *model.VM, project *model.Pr
 	if ledger.IsFromBackup(k.Store, v.CreatedTime) {
 		return k.VMs.Hold(ctx, k.w, v.ID)
 	}
-	booted, trouble := k.examine(v)
+	steps, err := k.prepare(ctx, v)
+	if err != nil {
+		return err
+	}
+	booted, trouble := k.examine(v, plan.Plan{Steps: steps})
 	if k.isUnwanted(v, project) || k.isLongBroken(v, booted && trouble == nil) {
 		return k.discard(ctx, v)
 	}
@@ -150,10 +165,28 @@ func (k *spareKeeper) isLongBroken(v *model.VM, ready bool) bool {
 	return !ready && k.Now()-v.CreatedTime >= keepBroken.Milliseconds()
 }
 
+// prepare returns the steps of a spare. It keeps those of a solo role up to date, because they follow the deployment's settings.
+func (k *spareKeeper) prepare(ctx context.Context, v *model.VM) ([]plan.Step, error) {
+	if k.solo == nil || !v.Solo || v.AwaitsAddresses() {
+		return bootSteps, nil
+	}
+	told, _ := nodes.Plans.Get(k.Store, v.ID) // nil if the spare has just been deleted
+	steps, err := solo.Steps(k.Base, *k.solo, v, told)
+	wanted := &plan.Plan{NodeID: v.ID, Steps: steps}
+	if err != nil || told == nil || told.Hash() == wanted.Hash() {
+		return steps, err
+	}
+	return steps, k.w.Update(ctx, func(tx *store.Tx) error {
+		if now, err := store.VMs.Get(tx, v.ID); err != nil || !now.Spare {
+			return store.IgnoreNotFound(err)
+		}
+		return nodes.Plans.Put(tx, wanted)
+	})
+}
+
 // examine reports whether a spare has completed its plan, and what is wrong with it.
-func (k *spareKeeper) examine(v *model.VM) (booted bool, trouble error) {
+func (k *spareKeeper) examine(v *model.VM, steps plan.Plan) (booted bool, trouble error) {
 	report, _ := nodes.Reports.Get(k.Store, v.ID) // nil until it has registered
-	steps := plan.Plan{Steps: bootSteps}
 	switch {
 	case v.Error != nil:
 		return false, model.Errorf(v.Error.Code, "node %s: %s", v.Name, v.Error.Message).WithAction("%s", v.Error.Action)
@@ -162,11 +195,16 @@ func (k *spareKeeper) examine(v *model.VM) (booted bool, trouble error) {
 	case report.Facts.Revision < model.SpareRevision:
 		return false, model.Errorf(model.CodeUnsupported, "the image is from a release of Pleiad without spare nodes").
 			WithAction("build the image again, and enable the cluster type with it")
+	case v.Solo && solo.CheckRevision(report) != nil:
+		return false, solo.CheckRevision(report)
 	case k.Tracker.Silent(v.ID, k.Now()) > silentAfter.Milliseconds(), model.ConditionOf(v.Conditions, vms.ConditionPresent).Status == "False":
 		return false, model.Errorf(model.CodeNodeNotReporting, "node %s on host %s does not answer", v.Name, v.Host)
 	}
 	if failure := report.Failure(v.Name, steps); failure != nil {
 		return false, failure
+	}
+	if v.Solo {
+		return report.AllDone(steps), nil
 	}
 	return report.Completed(bootSteps[0].ID), nil
 }

@@ -102,7 +102,7 @@ func setLeaving(ctx context.Context, r store.Reader, w tasks.Writer, hostID stri
 	if err != nil {
 		return err
 	}
-	vms = slices.DeleteFunc(vms, func(v *model.VM) bool { return !v.IsNode() || v.Leaving == leaving || v.Deleting })
+	vms = slices.DeleteFunc(vms, func(v *model.VM) bool { return v.IsStandalone() || v.Leaving == leaving || v.Deleting })
 	return tasks.InBatches(vms, func(batch []*model.VM) error {
 		return w.Update(ctx, func(tx *store.Tx) error {
 			if h, err := store.Hosts.Get(tx, hostID); err != nil || leaving && h.State == model.HostReady {

@@ -70,6 +70,8 @@ func (r *Reconciler) sourceOf(ctx context.Context, v *model.VM) (*model.Host, er
 func checkMovable(v *model.VM) error {
 	stays := func(why string) *model.Error { return model.Errorf(model.CodeInvalidVMState, "%s", why) }
 	switch {
+	case v.Solo:
+		return stays("it is the machine of a container").WithAction("remove the container, and run it again")
 	case v.State == model.VMSuspended:
 		return stays("it is suspended, and would lose its memory").WithAction("resume or stop it")
 	case v.State == model.VMError:

@@ -17,7 +17,7 @@ import (
 // short, and lets VMs that stand in for each other take turns.
 func (r *Reconciler) Evacuate(ctx context.Context, w tasks.Writer, hostID, evacuation string) (map[string]string, error) {
 	all, err := hosts.Occupants(r.Store, hostID)
-	all = slices.DeleteFunc(all, func(v *model.VM) bool { return v.IsNode() || v.Deleting })
+	all = slices.DeleteFunc(all, func(v *model.VM) bool { return !v.IsStandalone() || v.Deleting })
 	notes, busy := map[string]string{}, slices.ContainsFunc(all, isMoving)
 	for _, v := range all {
 		var obstacle *model.Error

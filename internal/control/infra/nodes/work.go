@@ -61,13 +61,21 @@ func PutPlan(tx *store.Tx, cache store.Reader, p *plan.Plan, now int64) error {
 	})
 }
 
-// Rename tells a spare its name in a cluster, and forgets its earlier work. The plan has no steps
-// until the cluster's kind has decided.
+// Rename tells a spare its new name, and forgets its earlier work. The plan has no steps until the
+// cluster's kind has decided. A solo node keeps those of its role.
 func Rename(tx *store.Tx, v *model.VM) error {
 	if err := store.IgnoreNotFound(PastWork.Delete(tx, v.ID)); err != nil {
 		return err
 	}
-	return Plans.Put(tx, &plan.Plan{NodeID: v.ID, Hostname: v.Name})
+	renamed := &plan.Plan{NodeID: v.ID, Hostname: v.Name}
+	if v.Solo {
+		old, err := Plans.Get(tx, v.ID)
+		if err != nil {
+			return err
+		}
+		renamed.Steps = old.Steps
+	}
+	return Plans.Put(tx, renamed)
 }
 
 // planAndReport returns an empty plan and a nil report for a node that has none.

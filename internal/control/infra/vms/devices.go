@@ -102,7 +102,7 @@ func device[T any](ctx context.Context, s *Service, vmID, missing, instead strin
 	if v.Spare {
 		return v, part, errSpare(v)
 	}
-	if v.IsNode() {
+	if v.ClusterID != "" {
 		return v, part, model.Errorf(model.CodeInvalidOperation, "VM %s is a node of cluster %s", v.Name, v.ClusterID).With("id", vmID)
 	}
 	h, err := store.Hosts.Get(s.Store, v.HostID)
@@ -137,7 +137,13 @@ func (s *Service) ImageOfVM(ctx context.Context, vmID string, spec model.ImageCr
 	}
 	task := s.NewTask(opCreateImage, model.Entity{ID: tasks.NewID(), Kind: "image"}, opCreateImage)
 	task.Steps[0].Options = map[string]string{optionName: spec.Name, optionReplication: spec.ReplicationType}
-	return task, s.beginTask(ctx, task, "", vmID, nil)
+	return task, s.beginTask(ctx, task, "", vmID, func(_ *store.Tx, v *model.VM) error {
+		if v.Solo {
+			return model.Errorf(model.CodeInvalidOperation, "VM %s runs a node image, and its disk has the node's keys", v.Name).With("id", vmID).
+				WithAction("copy the files that you need out of it")
+		}
+		return nil
+	})
 }
 
 func createImage(ctx context.Context, j *job) error {

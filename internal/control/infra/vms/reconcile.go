@@ -391,7 +391,7 @@ func (r *Reconciler) abandon(ctx context.Context, w *reconcile.Writer, id string
 // Restart starts a VM that should run but is stopped. A standalone VM is restarted through a
 // task, to avoid racing with user operations.
 func (r *Reconciler) Restart(ctx context.Context, w *reconcile.Writer, d hypervisor.Driver, was *model.VM) error {
-	if !was.IsNode() {
+	if was.IsStandalone() {
 		return r.beginStart(ctx, w, was)
 	}
 	r.Tracker.ResetSilence(was.ID, r.Now()) // measure its silence from now

@@ -28,6 +28,15 @@ func (b Browsers) Resume(ctx context.Context, refreshToken string) (model.Caller
 	return b.holder(ctx, r)
 }
 
+// ResumeByID returns the holder of a token or a session that a client certificate stands for.
+func (b Browsers) ResumeByID(ctx context.Context, tokenID string) (model.Caller, error) {
+	r, err := store.Tokens.Get(b.Auth.Store, tokenID)
+	if err != nil {
+		return model.Caller{}, invalidToken()
+	}
+	return b.holder(ctx, r)
+}
+
 // IssueClusterToken issues a token that only ResumeForCluster accepts, and only for one cluster.
 // It ends with the caller's session, and at caller.Expires at the latest.
 func (b Browsers) IssueClusterToken(ctx context.Context, caller model.Caller, cl *model.Cluster) (model.Token, error) {

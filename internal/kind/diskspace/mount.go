@@ -1,0 +1,16 @@
+package diskspace
+
+import (
+	_ "embed"
+)
+
+// MountScript mounts a persistent disk, and formats it first if it is blank. It takes the path, its
+// owner and the disk's serial number, which is empty if the host mounts the disk.
+//
+//go:embed scripts/mount.sh
+var MountScript string
+
+// GrowScript lets a mounted file system fill its block device. It takes the path and the size in bytes.
+//
+//go:embed scripts/grow.sh
+var GrowScript string
