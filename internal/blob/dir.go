@@ -45,7 +45,7 @@ func (d Dir) PutAt(key string, r io.Reader, stored time.Time) error {
 	}
 	defer func() { _ = file.Cleanup() }()
 	for written := int64(checkEvery); written == checkEvery; {
-		if err := d.checkRoom(); err != nil {
+		if err := d.CheckRoom(); err != nil {
 			return err
 		}
 		if written, err = io.Copy(file, io.LimitReader(r, checkEvery)); err != nil {
@@ -61,7 +61,8 @@ func (d Dir) PutAt(key string, r io.Reader, stored time.Time) error {
 	return atomicfile.Sync(string(d))
 }
 
-func (d Dir) checkRoom() error {
+// CheckRoom returns a StorageFull error if the directory's disk has no room for 8 MiB more.
+func (d Dir) CheckRoom() error {
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(string(d), &disk); err != nil {
 		return fmt.Errorf("get the free space for backups: %w", err)

@@ -15,8 +15,6 @@ import (
 	"github.com/pleiad/pleiad/client/types"
 )
 
-var containerImage = column[types.VM]{"Container image", func(v types.VM) string { return v.ContainerImage }}
-
 var vms = resource[types.VM, client.VMs]{
 	noun: "vm", short: "Manage VMs", example: "web-1", scope: inProject,
 	client: func(c *client.Client) client.VMs { return c.VMs },
@@ -56,9 +54,8 @@ var vms = resource[types.VM, client.VMs]{
 		{"Error", func(v types.VM) string { return errorText(v.Error) }},
 		{"Conditions", func(v types.VM) string { return conditionsText(v.Conditions) }},
 	},
-	optional: []column[types.VM]{containerImage},
+	optional: []column[types.VM]{{"Container image", func(v types.VM) string { return v.ContainerImage }}},
 	forPeople: []column[types.VM]{
-		containerImage,
 		{"Machine size", func(v types.VM) string { return v.Size }},
 		{"PCI devices", func(v types.VM) string { return devicesText(v.Devices) }},
 	},

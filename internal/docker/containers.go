@@ -143,6 +143,27 @@ func waitForContainer(ctx context.Context, e engine, m spec.Member) error {
 	return json.NewEncoder(e.request).Encode(result)
 }
 
+// stopContainer also waits for the removal of a container that removes itself. A script's next command
+// may remove its network or its volume.
+func stopContainer(ctx context.Context, e engine, m spec.Member) error {
+	if !m.AutoRemove {
+		return passOn(ctx, e, m)
+	}
+	resp, err := e.forward(ctx, m.ID)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusNoContent { // otherwise it was not running
+		ctx, cancel := context.WithTimeout(ctx, quick)
+		defer cancel()
+		if err := e.call(ctx, http.MethodPost, pathOf(m.Container, "/wait?condition=removed"), nil, nil); err == nil || isMissing(err) {
+			_ = destroyWhenRead(ctx, e.Endpoint, m.MachineID) // the reconciler tries again
+		}
+	}
+	return e.answer(resp.StatusCode, nil)
+}
+
 func destroyWhenRead(ctx context.Context, e *Endpoint, machineID string) error {
 	if err := e.readers.await(ctx, machineID); err != nil {
 		return err

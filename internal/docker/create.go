@@ -90,9 +90,14 @@ func freeName(ctx context.Context, q *request, name string) error {
 
 // checkNameFree starts its error like the Engine, because programs look for these words.
 func checkNameFree(r store.Reader, projectID, name string) error {
-	if holder := named(r, containers, projectID, name); holder != nil {
-		return model.Errorf(model.CodeNameTaken, "Conflict. The container name %q is already in use by container %q", "/"+name, cmp.Or(holder.ID, name)).
-			WithAction("remove or rename that container")
+	holder := named(r, containers, projectID, name)
+	if holder == nil {
+		return nil
 	}
-	return nil
+	const conflict = "Conflict. The container name %q is already in use by "
+	if holder.ID == "" {
+		return model.Errorf(model.CodeNameTaken, conflict+"a container that is being created", "/"+name).
+			WithAction("choose another name, or wait: an interrupted creation ends within two minutes")
+	}
+	return model.Errorf(model.CodeNameTaken, conflict+"container %q", "/"+name, holder.ID).WithAction("remove or rename that container")
 }

@@ -48,7 +48,7 @@ func (e *Endpoint) Run(ctx context.Context) {
 		_, err := store.Projects.Get(e.Store, projectID)
 		return !errors.Is(err, store.ErrNotFound)
 	}
-	for retry.Pause(ctx, sweepInterval) {
+	for again := true; again; again = retry.Pause(ctx, sweepInterval) {
 		if err := e.images.Sweep(exists, e.Clock().Add(-sweepInterval)); err != nil {
 			e.Log.Warn("cannot delete unused files of container images", "error", err)
 		}

@@ -86,7 +86,11 @@ func (s eventStream) collect(ctx context.Context) {
 
 // follow passes on the events of one container while it exists.
 func (s eventStream) follow(ctx context.Context, c *spec.Container) {
-	for since := s.since; ; {
+	since := s.since
+	if c.CreatedTime >= since.UnixMilli() { // all its events count, whatever its machine's clock says
+		since = time.Unix(1, 0)
+	}
+	for {
 		since = s.read(ctx, c, since)
 		_, gone := containers.Get(s.Store, c.MachineID)
 		if isOver := !s.until.IsZero() && s.until.Before(s.Clock()); gone != nil || isOver || !retry.Pause(ctx, reconnectPause) {

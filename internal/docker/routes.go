@@ -53,7 +53,7 @@ var routes = []Route{
 	{"PUT /containers/*/archive", "dockerCopyToContainer", stream, on(withVolumes)},
 	{"POST /containers/*/start", "dockerStartContainer", slow, on(startContainer)},
 	{"POST /containers/*/restart", "dockerRestartContainer", slow, on(startContainer)},
-	{"POST /containers/*/stop", "dockerStopContainer", stream, on(passOn)},
+	{"POST /containers/*/stop", "dockerStopContainer", stream, on(stopContainer)},
 	{"POST /containers/*/kill", "dockerKillContainer", quick, on(passOn)},
 	{"POST /containers/*/pause", "dockerPauseContainer", quick, on(passOn)},
 	{"POST /containers/*/unpause", "dockerUnpauseContainer", quick, on(passOn)},

@@ -21,6 +21,9 @@ import (
 
 const osType = "linux"
 
+// goArchitecture turns the kernel's names into those of images.
+var goArchitecture = strings.NewReplacer("x86_64", "amd64", "aarch64", "arm64")
+
 // ping lets the client negotiate the version of the API.
 func ping(_ context.Context, q *request) error {
 	maps.Copy(q.w.Header(), http.Header{
@@ -36,7 +39,7 @@ func showVersion(_ context.Context, q *request) error {
 		img = &model.NodeImage{} // existing containers still work
 	}
 	return q.answer(http.StatusOK, system.VersionResponse{
-		Platform: system.PlatformInfo{Name: "Pleiad"}, Version: strings.TrimPrefix(img.Version, "v"), Os: osType, Arch: img.Architecture,
+		Platform: system.PlatformInfo{Name: "Pleiad"}, Version: strings.TrimPrefix(img.Version, "v"), Os: osType, Arch: goArchitecture.Replace(img.Architecture),
 		APIVersion: apiVersion(newestMinor), MinAPIVersion: apiVersion(oldestMinor),
 	})
 }

@@ -168,6 +168,7 @@ func (d *developer) testStreams(t *testing.T) {
 	d.prints(t, "seq 300000 | docker run -i --rm $APP cat | { read -r first; sleep 4; tail -n 1; }", "300000")
 	checkNothingUsed(t, d.b)
 
+	d.run(t, "docker network create own; docker run -d --rm --init --name brief --network own $APP; docker stop brief; docker network rm own")
 	d.run(t, "docker run -d --rm $APP true")
 	eventually(t, "the machine of a detached container is gone", time.Minute, func() (bool, string) { return len(d.machines(t)) == 0, "it still exists" })
 }
@@ -196,7 +197,7 @@ func (d *developer) testService(t *testing.T, other *developer) {
 	other.refused(t, "docker logs "+id, "No such container")
 	other.refused(t, "docker run --pull never $APP", "No such image")
 
-	d.run(t, "docker run -d --name job $APP sh -c 'echo before; until [ -e /tmp/go ]; do sleep 0.1; done; sleep 1; echo after; exit 9'; docker exec job touch /tmp/go")
+	d.run(t, "docker run -d --name job -p 5353:53/udp $APP sh -c 'echo before; until [ -e /tmp/go ]; do sleep 0.1; done; sleep 1; echo after; exit 9'; docker exec job touch /tmp/go")
 	restartServer(t, d.b)
 	eventually(t, "the endpoint reaches the machines again", 2*time.Minute, func() (bool, string) {
 		out, _ := d.try(t, "docker wait job; docker logs -f job; docker logs my_web")
@@ -207,8 +208,8 @@ func (d *developer) testService(t *testing.T, other *developer) {
 	d.prints(t, "curl --silent --max-time 1 http://"+address+":81/ || echo $?", "28")
 
 	d.refused(t, "docker run --rm -v files:/files $APP true", "volume files is in use by container my_web")
-	d.prints(t, "docker stop my_web; docker run --rm -v files:/files $APP sh -c 'echo more >>/files/note'; docker start my_web; docker exec my_web cat /data/note",
-		"my_web\nmy_web\nkept\nmore")
+	d.prints(t, "docker stop my_web; docker run --rm -v files:/files $APP sh -c 'echo more >>/files/note; chown 999 /files/note'", "my_web")
+	d.prints(t, "docker start my_web; docker exec my_web sh -c 'cat /data/note; stat -c %u /data/note'", "my_web\nkept\nmore\n999")
 	d.refused(t, "docker rm my_web", "container is running")
 	d.refused(t, "docker volume rm files", "volume is in use")
 	d.run(t, "docker rm --force my_web job")

@@ -36,7 +36,7 @@ func TestContainers(t *testing.T) {
 		if got != want {
 			t.Fatalf("%s: got %q, want %q", script, got, want)
 		}
-		t.Logf("%s: %s", script, time.Since(began).Round(time.Second))
+		t.Logf("got %q after %s", got, time.Since(began).Round(time.Second))
 	}
 	prints(`docker import app.tar app >&2
 		docker volume create --opt size=1 files >&2

@@ -228,7 +228,7 @@ export const t = {
 
   vm: {
     title: "VMs",
-    summary: "Standalone VMs and the nodes of clusters.",
+    summary: "Standalone VMs, containers and the nodes of clusters.",
     empty: "No VMs",
     add: "Create VM",
     bootDisk: "Boot disk flavor",

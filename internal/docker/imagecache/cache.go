@@ -18,13 +18,13 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/moby/moby/api/types/image"
 	"github.com/opencontainers/go-digest"
 
 	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -110,7 +110,7 @@ func (c *Cache) Add(projectID string, described image.InspectResponse, save func
 		}
 	}
 	err = c.store(projectID, described, c.Limit-all.size(), save)
-	if errors.Is(err, syscall.ENOSPC) {
+	if errors.Is(err, model.ErrorOf(model.CodeStorageFull)) { // its words are for backups
 		return model.Errorf(model.CodeStorageFull, "the server's disk has no room for the image").WithAction("remove images with 'docker rmi', or ask an operator to make room")
 	}
 	return err
@@ -126,7 +126,7 @@ func (c *Cache) store(projectID string, described image.InspectResponse, room in
 		return err
 	}
 	defer func() { _ = f.Cleanup() }() // Sweep finds what it leaves
-	w := &limitedWriter{to: f, room: room, full: c.errFull()}
+	w := &limitedWriter{to: f, dir: blob.Dir(c.Dir), room: room, full: c.errFull()}
 	if err := save(w); err != nil {
 		return err
 	}
@@ -149,9 +149,10 @@ func (c *Cache) errFull() error {
 		WithAction("remove images with 'docker rmi', or ask an operator to raise the server's container-image-limit")
 }
 
-// limitedWriter fails with full instead of exceeding its room.
+// limitedWriter fails with full instead of exceeding its room. It also leaves space on the disk for the server's store.
 type limitedWriter struct {
 	to   io.Writer
+	dir  blob.Dir
 	room int64
 	full error
 }
@@ -159,6 +160,9 @@ type limitedWriter struct {
 func (w *limitedWriter) Write(p []byte) (int, error) {
 	if w.room -= int64(len(p)); w.room < 0 {
 		return 0, w.full
+	}
+	if err := w.dir.CheckRoom(); err != nil {
+		return 0, err
 	}
 	return w.to.Write(p)
 }

@@ -3,9 +3,12 @@ package imagecache
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -97,4 +100,16 @@ func TestSweep(t *testing.T) {
 	checkFiles(t, c, 3)
 	check(t, c.Sweep(exists, time.Now().Add(time.Hour)))
 	checkFiles(t, c, 2)
+}
+
+func TestImagesLeaveRoomForTheStore(t *testing.T) {
+	c := &Cache{Dir: t.TempDir(), Limit: 10}
+	if err := syscall.Mount("tmpfs", c.Dir, "tmpfs", 0, "size=100m"); err != nil {
+		t.Skip("it needs a small file system:", err)
+	}
+	defer func() { check(t, syscall.Unmount(c.Dir, 0)) }()
+	if err := add(c, "p", "small"); !strings.Contains(fmt.Sprint(err), "no room for the image") {
+		t.Errorf("got %v, want the image refused", err)
+	}
+	checkFiles(t, c, 0)
 }

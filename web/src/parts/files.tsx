@@ -25,8 +25,11 @@ const described = new Set([
   "webhook",
 ]);
 
-/** fileAction shows an object of a noun as a file. Nodes and volumes are parts of their cluster, and have none. */
-export function fileAction(noun: string, object: { id: string; name?: string; clusterId?: string }): Action {
+/** fileAction shows an object of a noun as a file. Nodes, volumes and the machines of containers have none. */
+export function fileAction(
+  noun: string,
+  object: { id: string; name?: string; clusterId?: string; solo?: boolean },
+): Action {
   const name = `${object.name ?? noun}.yaml`;
   async function run() {
     const { documents, warnings } = await answer(
@@ -43,7 +46,7 @@ export function fileAction(noun: string, object: { id: string; name?: string; cl
       </InfoDialog>,
     );
   }
-  const isPart = noun !== "webhook" && object.clusterId !== undefined;
+  const isPart = noun !== "webhook" && (object.clusterId !== undefined || object.solo);
   return { label: t.files.show, icon: FileCode, variant: "quiet", when: described.has(noun) && !isPart, run };
 }
 

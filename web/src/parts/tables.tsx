@@ -45,8 +45,25 @@ export const addressColumn = optional<VM>(t.field.address, (vm) =>
   vm.networks?.map((network) => network.ipAddress).join(" "),
 );
 
+const vmName = nameColumn(vms);
+
+/** The image of a container stands below its name, without its registry and path. */
+const nameAndImage: Column<VM> = {
+  ...vmName,
+  cell: (vm) => (
+    <>
+      {vmName.cell?.(vm)}
+      {vm.containerImage && (
+        <small class="muted" title={vm.containerImage}>
+          {vm.containerImage.split("/").pop()}
+        </small>
+      )}
+    </>
+  ),
+};
+
 export const vmColumns: Column<VM>[] = [
-  nameColumn(vms),
+  nameAndImage,
   stateColumn(vmState),
   projectColumn,
   optional(
@@ -54,7 +71,6 @@ export const vmColumns: Column<VM>[] = [
     (vm) => clusters.get(vm.clusterId)?.name,
     (vm) => linkTo(clusters, vm.clusterId),
   ),
-  optional(t.vm.containerImage, (vm) => vm.containerImage),
   hostColumn,
   addressColumn,
   optional<VM>(t.field.size, sizeOf),

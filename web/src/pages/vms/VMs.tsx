@@ -143,6 +143,7 @@ function Summary({ vm }: { vm: VM }) {
         <Facts
           facts={[
             [t.field.role, vm.role && term(vm.role)],
+            [t.vm.containerImage, vm.containerImage],
             ...factsFrom(vmColumns, vm),
             [t.vm.power, vmState(vm) !== vm.state && term(vm.state)],
             [t.field.flavor, vm.flavor],
