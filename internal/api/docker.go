@@ -73,12 +73,16 @@ func issueDockerCredential(ctx context.Context, s *server, in *dockerCredentialI
 func serveDocker(s *server, w http.ResponseWriter, r *http.Request, holder docker.Holder) {
 	n, asked := noteOf(r.Context()), docker.RouteOf(r)
 	audited := asked.Operation != ""
-	n.route = route{pattern: "docker " + asked.Pattern, rule: dockerRule, operation: asked.Operation, stream: true, audited: audited, readOnly: !audited, whilePaused: !audited}
+	n.route = route{
+		pattern: "docker " + asked.Pattern, rule: dockerRule, operation: asked.Operation,
+		stream: true, audited: audited, readOnly: !audited, whilePaused: !audited,
+	}
 	setDeadlines(w, time.Time{}, time.Time{})
 	ctx, err := admitDocker(s, r, holder)
 	if err == nil {
 		err = whileAllowed(ctx, s, holder, func(ctx context.Context) error {
-			return s.Docker.Serve(w, r.WithContext(ctx), holder.ProjectID, func(subject string) { n.entry.Detail = model.ClipBytes(model.Printable(subject), maxDockerDetail) })
+			describe := func(subject string) { n.entry.Detail = model.ClipBytes(model.Printable(subject), maxDockerDetail) }
+			return s.Docker.Serve(w, r.WithContext(ctx), holder.ProjectID, describe)
 		})
 	}
 	if err != nil {

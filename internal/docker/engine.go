@@ -91,7 +91,8 @@ func unreachable(cause error) error {
 	if _, forUsers := errors.AsType[*model.Error](cause); forUsers || errors.Is(cause, context.Canceled) {
 		return cause
 	}
-	return model.Errorf(model.CodeNodeNotReporting, "the Docker Engine in the container's machine does not answer: %s", model.ClipBytes(model.Printable(cause.Error()), 200)).
+	why := model.ClipBytes(model.Printable(cause.Error()), maxCause)
+	return model.Errorf(model.CodeNodeNotReporting, "the Docker Engine in the container's machine does not answer: %s", why).
 		WithAction("try again, or restart the machine with 'pleiad vm restart VM'")
 }
 

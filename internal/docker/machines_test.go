@@ -41,7 +41,7 @@ func TestRefusalsLeaveNoMachine(t *testing.T) {
 		http.Error(out, `{"message":"no command specified"}`, http.StatusBadRequest)
 	})
 	w.expect("POST /containers/create", `{"Image":"app"}`, http.StatusBadRequest, "no command specified")
-	if left := inProject(w.World.Store, store.VMs, w.Project); len(left) > 0 {
+	if left := inProject(w.Store, store.VMs, w.Project); len(left) > 0 {
 		t.Errorf("got %d VMs after the answers, want none", len(left))
 	}
 	w.awaitNothing()
@@ -56,7 +56,7 @@ func TestOneOfTwoCreationsGetsTheName(t *testing.T) {
 	}
 	both.Wait()
 	slices.Sort(statuses)
-	if vms := inProject(w.World.Store, store.VMs, w.Project); !slices.Equal(statuses, []int{http.StatusCreated, http.StatusConflict}) || len(vms) != 1 {
+	if vms := inProject(w.Store, store.VMs, w.Project); !slices.Equal(statuses, []int{http.StatusCreated, http.StatusConflict}) || len(vms) != 1 {
 		t.Errorf("got the statuses %v and %d VMs, want 201, 409 and one VM", statuses, len(vms))
 	}
 }
@@ -84,7 +84,7 @@ func TestAnAbandonedMachineIsDeleted(t *testing.T) {
 	})
 	w.start()
 	controltest.Await(w.World, store.VMs, "one machine to be left", func() bool {
-		left := inProject(w.World.Store, store.VMs, w.Project)
+		left := inProject(w.Store, store.VMs, w.Project)
 		return len(left) == 1 && left[0].ID == kept.ID
 	})
 	w.create("abandoned", "")
@@ -119,7 +119,7 @@ func TestEvacuationNamesAMachine(t *testing.T) {
 	v := w.create("web", "")
 	task, err := w.server.Hosts.EnterMaintenance(t.Context(), v.HostID)
 	controltest.Await(w.World, store.VMs, "the VM to say why it stays", func() bool {
-		now, _ := store.VMs.Get(w.World.Store, v.ID)
+		now, _ := store.VMs.Get(w.Store, v.ID)
 		return err != nil || strings.Contains(model.ConditionOf(now.Conditions, model.ConditionMoved).Message, "remove the container")
 	})
 	w.expect("DELETE /containers/web", "", http.StatusNoContent, "")
@@ -133,10 +133,10 @@ func TestOnlySparesForContainersAreTaken(t *testing.T) {
 		template := model.ClusterCreateSpec{Name: role, Type: "SWARM"}
 		pool := w.Done(w.server.WarmPools.CreateWarmPool(t.Context(), model.WarmPoolCreateSpec{ClusterCreateSpec: template, SpareRole: role, Size: 1}))
 		controltest.Await(w.World, store.VMs, "a spare", func() bool {
-			all := inProject(w.World.Store, store.VMs, pool)
+			all := inProject(w.Store, store.VMs, pool)
 			return len(all) == 1 && all[0].IsReadySpare()
 		})
-		spares[role] = inProject(w.World.Store, store.VMs, pool)[0].ID
+		spares[role] = inProject(w.Store, store.VMs, pool)[0].ID
 	}
 	first, second := w.create("first", ""), w.create("second", "")
 	if first.ID != spares["Container"] || second.ID == spares["worker"] {
@@ -151,7 +151,7 @@ func TestAVolumeMovesToTheContainerThatStarts(t *testing.T) {
 	first, second := w.create("first", mounts), w.create("second", mounts+`,"AutoRemove":true`)
 	checkHolder := func(want *model.VM) {
 		t.Helper()
-		if all := inProject(w.World.Store, store.Disks, w.Project); len(all) != 1 || !slices.Equal(all[0].VMs, []string{want.ID}) {
+		if all := inProject(w.Store, store.Disks, w.Project); len(all) != 1 || !slices.Equal(all[0].VMs, []string{want.ID}) {
 			t.Fatalf("got the disks %+v, want one in %s", all, want.Name)
 		}
 	}
@@ -181,7 +181,7 @@ func TestPlansFollowTheMembersOfANetwork(t *testing.T) {
 	awaitKnown := func(want bool) {
 		t.Helper()
 		controltest.Await(w.World, nodes.Plans, fmt.Sprint("web to know the address of db: ", want), func() bool {
-			p, _ := nodes.Plans.Get(w.World.Store, web.ID)
+			p, _ := nodes.Plans.Get(w.Store, web.ID)
 			files := p.Steps[len(p.Steps)-2].Files
 			return slices.ContainsFunc(files, func(f plan.File) bool { return bytes.Contains(f.Content, []byte(db.Networks[0].IPAddress+" ")) }) == want
 		})
@@ -194,7 +194,7 @@ func TestPlansFollowTheMembersOfANetwork(t *testing.T) {
 
 	w.expect("DELETE /containers/web", "", http.StatusNoContent, "")
 	w.Done(w.server.Tenancy.DeleteProject(t.Context(), w.Project))
-	controltest.Await(w.World, networks, "the project's network to be gone", func() bool { return len(inProject(w.World.Store, networks, w.Project)) == 0 })
+	controltest.Await(w.World, networks, "the project's network to be gone", func() bool { return len(inProject(w.Store, networks, w.Project)) == 0 })
 }
 
 func TestImageNames(t *testing.T) {

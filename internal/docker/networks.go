@@ -114,7 +114,8 @@ func createNetwork(ctx context.Context, q *request) error {
 			return spec.Conflict("network with name %s already exists", n.Name)
 		}
 		if count, err := networks.Count(tx, store.Query{Index: "projectId", Value: q.projectID}); err != nil || count >= maxNetworks {
-			return cmp.Or[error](err, model.Errorf(model.CodeQuotaError, "the project already has the maximum of %d networks", maxNetworks).WithAction("run 'docker network prune'"))
+			return cmp.Or[error](err, model.Errorf(model.CodeQuotaError, "the project already has the maximum of %d networks", maxNetworks).
+				WithAction("run 'docker network prune'"))
 		}
 		return networks.Put(tx, n)
 	})

@@ -13,8 +13,11 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// maxBody is the size of a request's JSON in bytes.
-const maxBody = 1 << 20
+// Sizes in bytes: of a request's JSON, and of a foreign error in one of ours.
+const (
+	maxBody  = 1 << 20
+	maxCause = 200
+)
 
 // request is one of a Docker client, and its answer.
 type request struct {
@@ -42,7 +45,7 @@ func (q *request) filters(known ...string) (spec.Filters, error) {
 func (q *request) decode(into any) error {
 	err := json.NewDecoder(http.MaxBytesReader(q.w, q.r.Body, maxBody)).Decode(into)
 	if err != nil {
-		return spec.Invalid("invalid JSON: %s", model.ClipBytes(err.Error(), 200))
+		return spec.Invalid("invalid JSON: %s", model.ClipBytes(err.Error(), maxCause))
 	}
 	return nil
 }

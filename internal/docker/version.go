@@ -44,6 +44,7 @@ func checkEngine(img *model.NodeImage) error {
 	if major, err := strconv.Atoi(text); err != nil || major >= oldestEngine {
 		return nil
 	}
-	return model.Errorf(model.CodeInvalidImageState, "containers need Docker %d or later, but the node image of the cluster type %s has %s", oldestEngine, spec.Role.Type, img.Version).
+	return model.Errorf(model.CodeInvalidImageState, "containers need Docker %d or later, but the node image of the cluster type %s has %s",
+		oldestEngine, spec.Role.Type, img.Version).
 		WithAction("ask an operator to run 'pleiad image build swarm', and to enable the type with that image")
 }

@@ -140,7 +140,7 @@ func (w *world) expect(line, body string, status int, text string) {
 func (w *world) create(name, hostConfig string) *model.VM {
 	w.t.Helper()
 	w.expect("POST /containers/create?name="+name, `{"Image":"app","HostConfig":{`+hostConfig+`}}`, http.StatusCreated, "")
-	v, err := store.VMs.Get(w.World.Store, named(w.World.Store, containers, w.Project, name).MachineID)
+	v, err := store.VMs.Get(w.Store, named(w.Store, containers, w.Project, name).MachineID)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -150,7 +150,7 @@ func (w *world) create(name, hostConfig string) *model.VM {
 // awaitNothing waits until the project has no machine and no record of one, and checks the ledgers.
 func (w *world) awaitNothing() {
 	w.t.Helper()
-	controltest.Await(w.World, store.VMs, "the machines to be gone", func() bool { return len(inProject(w.World.Store, store.VMs, w.Project)) == 0 })
-	controltest.Await(w.World, containers, "the records to be gone", func() bool { return len(inProject(w.World.Store, containers, w.Project)) == 0 })
+	controltest.Await(w.World, store.VMs, "the machines to be gone", func() bool { return len(inProject(w.Store, store.VMs, w.Project)) == 0 })
+	controltest.Await(w.World, containers, "the records to be gone", func() bool { return len(inProject(w.Store, containers, w.Project)) == 0 })
 	w.Audit()
 }

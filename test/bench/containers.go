@@ -49,7 +49,8 @@ func timeContainers(ctx context.Context, b *bench, c *client.Client, _ string) e
 	}
 	base, without, with := median(took[0]), median(took[1]), median(took[2])
 	baseline := fmt.Sprintf("on a swarm's node %.2f s", base)
-	b.table.add(row{fmt.Sprintf("docker run to its first line with a spare machine, median of %d", containerRuns), fmt.Sprintf("%.2f s", with), baseline, ratio(with, base), "2 s"})
+	label := fmt.Sprintf("docker run to its first line with a spare machine, median of %d", containerRuns)
+	b.table.add(row{label, fmt.Sprintf("%.2f s", with), baseline, ratio(with, base), "2 s"})
 	b.table.add(row{"  without a spare machine", fmt.Sprintf("%.2f s", without), baseline, ratio(without, base), ""})
 	return nil
 }
