@@ -154,14 +154,22 @@ func stopContainer(ctx context.Context, e engine, m spec.Member) error {
 		return err
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusNoContent { // otherwise it was not running
-		ctx, cancel := context.WithTimeout(ctx, quick)
-		defer cancel()
-		if err := e.call(ctx, http.MethodPost, pathOf(m.Container, "/wait?condition=removed"), nil, nil); err == nil || isMissing(err) {
-			_ = destroyWhenRead(ctx, e.Endpoint, m.MachineID) // the reconciler tries again
-		}
+	ctx, cancel := context.WithTimeout(ctx, quick)
+	defer cancel()
+	state, err := stateOf(ctx, e, m.Container)
+	if err == nil && state.Status == container.StateCreated { // only one that has run is removed
+		return e.answer(resp.StatusCode, nil)
+	}
+	if err := e.call(ctx, http.MethodPost, pathOf(m.Container, "/wait?condition=removed"), nil, nil); err == nil || isMissing(err) {
+		_ = destroyWhenRead(ctx, e.Endpoint, m.MachineID) // the reconciler tries again
 	}
 	return e.answer(resp.StatusCode, nil)
+}
+
+func stateOf(ctx context.Context, e engine, c *spec.Container) (container.State, error) {
+	var described struct{ State container.State }
+	err := e.call(ctx, http.MethodGet, pathOf(c, "/json"), nil, &described)
+	return described.State, err
 }
 
 func destroyWhenRead(ctx context.Context, e *Endpoint, machineID string) error {

@@ -197,6 +197,25 @@ func TestPlansFollowTheMembersOfANetwork(t *testing.T) {
 	controltest.Await(w.World, networks, "the project's network to be gone", func() bool { return len(inProject(w.Store, networks, w.Project)) == 0 })
 }
 
+// The container may have ended by itself just before.
+func TestStopWaitsForAContainerThatRemovesItself(t *testing.T) {
+	w := newWorld(t)
+	w.create("brief", `"AutoRemove":true`)
+	w.override("POST /containers/{id}/stop", func(out http.ResponseWriter, _ *http.Request) { out.WriteHeader(http.StatusNotModified) })
+	for _, tt := range []struct {
+		status string
+		left   int
+	}{{"created", 1}, {"removing", 0}} {
+		w.override("GET /containers/{id}/json", func(out http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(out, `{"State":{"Status":"`+tt.status+`"}}`)
+		})
+		w.expect("POST /containers/brief/stop", "", http.StatusNotModified, "")
+		if got := len(inProject(w.Store, store.VMs, w.Project)); got != tt.left {
+			t.Errorf("with a container that is %s: got %d machines, want %d", tt.status, got, tt.left)
+		}
+	}
+}
+
 func TestImageNames(t *testing.T) {
 	w := newWorld(t)
 	w.create("web", "")

@@ -2,10 +2,7 @@ package docker
 
 import (
 	"context"
-	"net/http"
 	"slices"
-
-	"github.com/moby/moby/api/types/container"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/docker/spec"
@@ -109,14 +106,13 @@ func releaseVolume(ctx context.Context, q *request, d disk, machineID string) er
 		return spec.Conflict("the disk of volume %s is attached to VM %s", d.Name, machineID).
 			WithAction("run 'pleiad vm detach-disk %s --disk %s'", machineID, d.DiskID)
 	}
-	var state struct{ State container.State }
-	switch err := q.engineOf(machineID).call(ctx, http.MethodGet, pathOf(holder, "/json"), nil, &state); {
+	switch state, err := stateOf(ctx, q.engineOf(machineID), holder); {
 	case isMissing(err):
 		return destroyWhenRead(ctx, q.Endpoint, machineID)
 	case err != nil:
 		return spec.Conflict("volume %s is with container %s, whose machine does not answer", d.Name, holder.Name).
 			WithAction("try again, or run 'docker rm --force %s'", holder.Name)
-	case state.State.Running:
+	case state.Running:
 		return spec.Conflict("volume %s is in use by container %s, and its disk can be in only one machine at a time", d.Name, holder.Name).
 			WithAction("stop that container first")
 	}

@@ -97,7 +97,7 @@ func (w *world) fakeEngine() http.Handler {
 		"POST /images/load": "", "POST /containers/create": `{"Id":"ID"}`, "GET /containers/json": `[{"Id":"ID","State":"running"}]`,
 		"GET /containers/{id}/json": `{"State":{"Running":false}}`, "POST /containers/{id}/start": "", "DELETE /containers/{id}": "",
 		"POST /images/create": `{"status":"done"}`, "GET /images/json": `[{"Id":"ID"}]`, "GET /images/{id}/get": strings.Repeat("x", 2<<20),
-		"GET /images/{id}/json": `{"Id":"sha256:ID"}`,
+		"GET /images/{id}/json": `{"Id":"sha256:ID"}`, "POST /containers/{id}/stop": "", "POST /containers/{id}/wait": "",
 	} {
 		mux.HandleFunc(pattern, func(out http.ResponseWriter, r *http.Request) {
 			if other, found := w.answers.Load(pattern); found {

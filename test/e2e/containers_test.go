@@ -168,7 +168,7 @@ func (d *developer) testStreams(t *testing.T) {
 	d.prints(t, "seq 300000 | docker run -i --rm $APP cat | { read -r first; sleep 4; tail -n 1; }", "300000")
 	checkNothingUsed(t, d.b)
 
-	d.run(t, "docker network create own; docker run -d --rm --init --name brief --network own $APP; docker stop brief; docker network rm own")
+	d.run(t, "docker network create own; docker run -d --rm --init --name brief --network own $APP sleep 1000; docker stop brief; docker network rm own")
 	d.run(t, "docker run -d --rm $APP true")
 	eventually(t, "the machine of a detached container is gone", time.Minute, func() (bool, string) { return len(d.machines(t)) == 0, "it still exists" })
 }
