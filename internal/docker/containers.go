@@ -119,6 +119,16 @@ func readOutput(ctx context.Context, e engine, m spec.Member) error {
 	return e.relay(ctx, m.ID, release)
 }
 
+// resizeTerminal succeeds for a container that has already removed itself. Its client waits for the
+// machine's deletion, and would meanwhile complain about the terminal.
+func resizeTerminal(ctx context.Context, e engine, m spec.Member) error {
+	err := passOn(ctx, e, m)
+	if refusal, ok := errors.AsType[*engineError](err); ok && m.AutoRemove && refusal.status != http.StatusBadRequest {
+		return e.answer(http.StatusOK, nil)
+	}
+	return err
+}
+
 // waitForContainer reports the removal of a container only when its machine is gone too, so that the
 // client's next command finds the quota and the volumes free.
 func waitForContainer(ctx context.Context, e engine, m spec.Member) error {

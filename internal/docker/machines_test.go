@@ -216,6 +216,15 @@ func TestStopWaitsForAContainerThatRemovesItself(t *testing.T) {
 	}
 }
 
+// The fake Engine knows no container whose terminal it could resize.
+func TestResizeAfterARemoval(t *testing.T) {
+	w := newWorld(t)
+	w.create("brief", `"AutoRemove":true`)
+	w.create("lasting", "")
+	w.expect("POST /containers/brief/resize?h=30&w=100", "", http.StatusOK, "")
+	w.expect("POST /containers/lasting/resize?h=30&w=100", "", http.StatusNotFound, "")
+}
+
 func TestImageNames(t *testing.T) {
 	w := newWorld(t)
 	w.create("web", "")

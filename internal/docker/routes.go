@@ -60,7 +60,7 @@ var routes = []Route{
 	{"POST /containers/*/update", "dockerUpdateContainer", quick, on(updateContainer)},
 	{"POST /containers/*/rename", "dockerRenameContainer", quick, on(renameContainer)},
 	{"POST /containers/*/attach", "dockerAttach", stream, on(readOutput)},
-	{"POST /containers/*/resize", "", quick, on(passOn)},
+	{"POST /containers/*/resize", "", quick, on(resizeTerminal)},
 	{"POST /containers/*/wait", "", stream, on(waitForContainer)},
 	{"POST /containers/*/exec", "dockerExec", quick, on(createExec)},
 	{"DELETE /containers/*", "dockerRemoveContainer", slow, on(removeContainer)},
