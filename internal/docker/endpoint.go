@@ -27,7 +27,7 @@ type Endpoint struct {
 	images  *imagecache.Cache
 	engines *http.Transport
 
-	// readers counts the requests that still read the output of a container, by machine.
+	// readers counts the requests that hold a machine: they set it up, or still read its container's output.
 	readers counter
 	// volumeLocks keep this replica from moving a volume twice at once.
 	volumeLocks locks

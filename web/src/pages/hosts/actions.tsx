@@ -40,7 +40,8 @@ export function drainActions(host: Host): Action[] {
 }
 
 function Drain({ host }: { host: Host }) {
-  const moving = vmsOn(host.id).filter((vm) => !vm.deleting && canMove(vm));
+  // The machines of containers stay until their owners remove them.
+  const moving = vmsOn(host.id).filter((vm) => !vm.deleting && canMove(vm) && (!vm.solo || vm.spare));
   const standalone = moving.filter((vm) => !vm.clusterId && !vm.spare).length;
   return (
     <FormDialog
