@@ -280,3 +280,26 @@ func TestHostAssignsOnlyMACs(t *testing.T) {
 	w.Done(s.Clusters.DeleteCluster(t.Context(), id))
 	w.AuditHosts()
 }
+
+// Without a hint from the scheduler, a volume must not end up where only the control plane can use it.
+func TestVolumeIsCreatedForTheWorkers(t *testing.T) {
+	w := newMixedWorld(t)
+	id := w.create(controltest.ClusterSpec("demo", 0))
+	hostOfNew := func(name string) string {
+		t.Helper()
+		volume, err := w.s.Volumes.Create(t.Context(), fetch(w.World, store.Clusters, id), model.VolumeCreateSpec{Name: name, CapacityGB: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fetch(w.World, store.Disks, volume.ID).Host
+	}
+	if got := hostOfNew("alone"); got != "h1" {
+		t.Errorf("without workers: got a volume on %s, want it on h1", got)
+	}
+	w.Done(w.addPool(id, model.PoolCreateSpec{Name: "far", SubnetID: w.cloudSubnet}, 1))
+	for _, name := range []string{"a", "b", "c"} {
+		if got := hostOfNew(name); got != "cloud" {
+			t.Errorf("got volume %s on %s, want it on the workers' host cloud", name, got)
+		}
+	}
+}

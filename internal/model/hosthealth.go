@@ -16,6 +16,12 @@ func (h *Host) Title() string {
 // ConditionReachable records whether a host passed its last health check.
 const ConditionReachable = "Reachable"
 
+// SameHypervisor reports whether two hosts have the same type of hypervisor, so that each can use
+// copies of the other's VMs and disks.
+func (h *Host) SameHypervisor(other *Host) bool {
+	return h.Driver == other.Driver && h.Facts.Isolation == other.Facts.Isolation
+}
+
 // IsRegistered reports whether the host has completed registration: it is ready, suspended or
 // in maintenance.
 func (h *Host) IsRegistered() bool {

@@ -63,9 +63,8 @@ func unfitHosts(r store.Reader, d *model.Disk) (unfit []string, err error) {
 	}
 	all, _, err := store.Hosts.List(r, store.Query{})
 	for _, h := range all {
-		alike := h.Driver == from.Driver && h.Facts.Isolation == from.Facts.Isolation
 		movable := from.Facts.Supports(model.CapabilityDiskMoves) && h.Facts.Supports(model.CapabilityDiskMoves)
-		if !alike || !movable && !slices.Contains(ledger.HostsOf(r, d), h.ID) {
+		if !h.SameHypervisor(from) || !movable && !slices.Contains(ledger.HostsOf(r, d), h.ID) {
 			unfit = append(unfit, h.ID)
 		}
 	}

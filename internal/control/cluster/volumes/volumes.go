@@ -122,7 +122,7 @@ func (s *Service) beginCreate(ctx context.Context, cl *model.Cluster, spec model
 	if err != nil {
 		return nil, err
 	}
-	return s.Disks.Create(ctx, d, placement.Node{Hosts: hostsOf(nodes)})
+	return s.Disks.Create(ctx, d, placement.Node{Hosts: s.hostsFor(nodes)})
 }
 
 func checkCapacity(capacityGB int) error {
@@ -152,10 +152,25 @@ func (s *Service) nodes(cl *model.Cluster, name string) ([]*model.VM, error) {
 	return found, err
 }
 
-func hostsOf(nodes []*model.VM) []string {
-	var ids []string
+// hostsFor returns the hosts on which a volume for one of the nodes may be created. A volume cannot
+// leave its type of hypervisor, so a type that has only the control plane is left out if there are workers.
+func (s *Service) hostsFor(nodes []*model.VM) []string {
+	var all, withWorkers []*model.Host
 	for _, v := range nodes {
-		ids = append(ids, v.HostID)
+		h, err := store.Hosts.Get(s.Store, v.HostID)
+		if err != nil { // deleted, and the node is about to be replaced
+			h = &model.Host{Meta: model.Meta{ID: v.HostID}}
+		}
+		all = append(all, h)
+		if v.Pool != "" {
+			withWorkers = append(withWorkers, h)
+		}
+	}
+	var ids []string
+	for _, h := range all {
+		if len(withWorkers) == 0 || slices.ContainsFunc(withWorkers, h.SameHypervisor) {
+			ids = append(ids, h.ID)
+		}
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)

@@ -55,8 +55,7 @@ func targetsOf(r store.Reader, v *model.VM, source *model.Host) (map[cost][]stri
 	}
 	targets := map[cost][]string{}
 	for _, h := range all {
-		alike := h.Driver == source.Driver && h.Facts.Isolation == source.Facts.Isolation
-		if !alike || h.State != model.HostReady || h.Facts.Architecture != source.Facts.Architecture {
+		if !h.SameHypervisor(source) || h.State != model.HostReady || h.Facts.Architecture != source.Facts.Architecture {
 			continue
 		}
 		c := cost{diskBytes: total - seen[h.ID]}
