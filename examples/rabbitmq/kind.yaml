@@ -2,7 +2,7 @@ format: 1
 type: RABBITMQ
 title: RabbitMQ
 description: A message broker. Quorum queues are on all nodes; other queues are lost when their node is replaced.
-endpoint: {scheme: amqps, port: 5671}
+endpoint: {scheme: amqps, port: 5671, quorum: scripts/quorum.sh}
 secrets: {cookie: password}
 
 roles:
@@ -18,6 +18,7 @@ roles:
         text: |
           NODENAME=rabbit@{{.Node.Address}}
           USE_LONGNAME=true
+      /etc/rabbitmq/brokers: {text: '{{len .Nodes.broker}}'}
     services: [{unit: rabbitmq-server.service, early: true}] # only a running node can join
     join: {run: scripts/join.sh, timeout: 300}
     ready: ss -Hltn sport = :5671 | grep -q . # also the periodic check, for which rabbitmqctl is too heavy

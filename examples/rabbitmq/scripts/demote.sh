@@ -1,5 +1,5 @@
 #!/bin/sh
-# The subject leaves the cluster before it stops. Otherwise the other of two nodes would pause as a minority.
+# The subject leaves the cluster before it stops. Otherwise the other of two nodes would lose the majority of its queues.
 set -e
 . scripts/replicas.sh
 
