@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-var machines = flag.Bool("machines", false, "run TestKindsInVMs, for which the images need the format qcow2")
+var machines = flag.Bool("machines", false, "run the tests with emulated VMs, for which the images need the format qcow2")
 
 // machineTrial is a cluster in virtual machines. Unlike containers, they have block devices, their
 // own kernel and control groups v2.
@@ -54,13 +54,19 @@ func addEmulatedHost(t *testing.T, b *box) *libvirttest.Host {
 		b.run(t, time.Minute, "host", "suspend", h.ID)
 	}
 	host := libvirttest.StartHost(t, 225)
-	b.run(t, 5*time.Minute, "host", "create", "--driver", "libvirt", "--name", "kvm", "--metadata", "accelerator=emulation",
-		"--address", host.Trust(t, b.run(t, time.Minute, "host", "credentials", "ca")), "--fingerprint", host.Fingerprint)
+	registerEmulatedHost(t, b, host)
 	network := strings.TrimSuffix(host.Address, "1")
 	b.run(t, time.Minute, "subnet", "create", "-n", "machines", "--portgroups", "default", "--cidr", network+"0/24",
 		"--gateway", host.Address, "--dns", host.Address, "--range", network+"10-"+network+"99")
-	b.run(t, time.Minute, "flavor", "create", "-n", "machine", "-k", "vm", "-c", "vm.cpu 2 COUNT, vm.memory 2 GB")
 	return host
+}
+
+// registerEmulatedHost adds a host with the label kernel=own, and the flavor "machine".
+func registerEmulatedHost(t *testing.T, b *box, host *libvirttest.Host) {
+	t.Helper()
+	b.run(t, 5*time.Minute, "host", "create", "--driver", "libvirt", "--name", "kvm", "--metadata", "accelerator=emulation", "--label", "kernel=own",
+		"--address", host.Trust(t, b.run(t, time.Minute, "host", "credentials", "ca")), "--fingerprint", host.Fingerprint)
+	b.run(t, time.Minute, "flavor", "create", "-n", "machine", "-k", "vm", "-c", "vm.cpu 2 COUNT, vm.memory 2 GB")
 }
 
 // enlargeDisk grows a mounted file system.

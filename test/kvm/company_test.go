@@ -9,29 +9,13 @@ import (
 	"time"
 )
 
-// storageServers takes an address, and serves NFS and iSCSI there until the host ends.
-const storageServers = `mkdir -p /var/share /var/lib/nfs/ganesha /run/ganesha
-cat >/run/ganesha.conf <<END
-NFS_CORE_PARAM { Bind_addr = $1; Protocols = 4; Enable_RQUOTA = false; Enable_NLM = false; Enable_UDP = false; }
-NFSV4 { Graceless = true; Only_Numeric_Owners = true; }
-NFS_KRB5 { Active_krb5 = false; }
-EXPORT { Export_Id = 1; Path = /var/share; Pseudo = /share; Access_Type = RW; Squash = None; Protocols = 4; Filesystem_id = 1.1; FSAL { Name = VFS; } }
-END
-mount -t tmpfs share /var/share
-ganesha.nfsd -f /run/ganesha.conf -L /var/log/ganesha.log >/dev/null 2>&1
-truncate --size 8M /var/lun
-tgtd --iscsi portal=$1:3260 >/dev/null 2>&1
-timeout 60 sh -c 'until tgtadm --mode target --op new --tid 1 --targetname iqn.2027-01.test:lun; do sleep 0.2; done'
-tgtadm --mode logicalunit --op new --tid 1 --lun 1 --backing-store /var/lun
-tgtadm --mode target --op bind --tid 1 --initiator-address ALL`
-
 // TestCompanyServices tries the settings that have an effect only in a VM. It needs no control plane, so it
 // runs the programs that the kubelet would.
 func TestCompanyServices(t *testing.T) {
 	in := install(t, 226)
 	server := in.host.Address
 	in.register(t, "--address", in.host.Trust(t, in.shell(t, "pleiad host credentials ca")), "--fingerprint", in.host.Fingerprint)
-	in.host.Shell(t, storageServers, server)
+	in.host.ServeStorage(t, server)
 	serveTime(t, server)
 	in.shell(t, `pleiad subnet update nodes --mtu 1400
 		pleiad cluster create -n demo -k KUBERNETES --add-on none -c 0 -v small --no-wait --dns-host files.corp.test=$1 --ntp-servers files.corp.test \

@@ -78,9 +78,15 @@ func StartHost(t testing.TB, number int) *Host {
 
 func (h *Host) addDefaults(t testing.TB, bridge string) {
 	t.Helper()
-	h.Shell(t, `echo "<network><name>default</name><forward mode='bridge'/><bridge name='$1'/></network>" >/run/network.xml
-		virsh 'net-define /run/network.xml; net-autostart default; net-start default'
-		virsh 'pool-define-as default dir --target /var/lib/libvirt/images; pool-autostart default; pool-start default'`, bridge)
+	h.AddNetwork(t, "default", bridge)
+	h.Shell(t, `virsh 'pool-define-as default dir --target /var/lib/libvirt/images; pool-autostart default; pool-start default'`)
+}
+
+// AddNetwork defines a network for a bridge that exists.
+func (h *Host) AddNetwork(t testing.TB, name, bridge string) {
+	t.Helper()
+	h.Shell(t, `echo "<network><name>$1</name><forward mode='bridge'/><bridge name='$2'/></network>" >/run/network.xml
+		virsh "net-define /run/network.xml; net-autostart $1; net-start $1"`, name, bridge)
 }
 
 const tlsPort, sshPort = "16514", "16522"

@@ -31,10 +31,14 @@ done
 exec "$real" "$@"`,
 }
 
-// StartEmulatedHost is like StartHost, but the daemon can run virtual machines. /dev/kvm and
-// /dev/vsock must exist, but need not work. The test must not be parallel.
+// StartEmulatedHost is like StartHost, but the daemon can run virtual machines. The test must not be parallel.
 func StartEmulatedHost(t testing.TB, bridge string) Host {
 	t.Helper()
+	for _, device := range []string{"/dev/kvm", "/dev/vsock"} {
+		if _, err := os.Stat(device); err != nil {
+			t.Skipf("LXD runs no virtual machine without %s, even in emulation", device)
+		}
+	}
 	dir := t.TempDir()
 	for name, script := range emulation {
 		program, err := exec.LookPath(name)
