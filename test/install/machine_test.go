@@ -24,7 +24,7 @@ import (
 const (
 	bridge = "plinstall"
 	// The host has the bridge's address, and the server one of the DHCP range, which nodes do not use.
-	hostAddress, serverAddress = "100.64.70.1", "100.64.70.250"
+	hostAddress, serverAddress = "100.64.110.1", "100.64.110.250"
 	hostURL                    = hostAddress + ":18443"
 	// user is an ordinary user of the server's machine.
 	user = "operator1"
