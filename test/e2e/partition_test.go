@@ -51,7 +51,7 @@ func (k *kindTrial) partition(t *testing.T) {
 	database{k}.underWrites(t, func() {
 		heal := k.cut(t, minority, majority)
 		k.awaitEndpointOn(t, majority)
-		k.client.write(t, fmt.Sprint("partitioned", len(others))) // a queue would keep both values of a key
+		k.client.write(t, "partitioned")
 		heal()
 		k.b.awaitHealthy(t, k.name, len(others)+1)
 	})

@@ -1,6 +1,7 @@
-"""With KEY VALUE, publishes a message to a quorum queue. With KEY, prints its value and leaves it there."""
+"""With KEY VALUE, publishes a message to a quorum queue. With KEY, prints its last value and leaves it there."""
 import ssl
 import sys
+import time
 from os import environ
 
 import pika
@@ -16,11 +17,11 @@ with pika.BlockingConnection(server) as connection:
     channel.queue_declare("test", durable=True, arguments={"x-queue-type": "quorum"})
     if len(sys.argv) == 3:
         channel.confirm_delivery()
-        channel.basic_publish("", "test", sys.argv[2], pika.BasicProperties(message_id=sys.argv[1]), mandatory=True)
+        properties = pika.BasicProperties(message_id=sys.argv[1], timestamp=int(time.time()))
+        channel.basic_publish("", "test", sys.argv[2], properties, mandatory=True)
         sys.exit()
-    for _, message, value in channel.consume("test", inactivity_timeout=5):
-        if message is None:
-            sys.exit("no message has this key")
-        if message.message_id == sys.argv[1]:
-            print(value.decode())
-            break
+    messages = iter(lambda: channel.basic_get("test"), (None, None, None))
+    values = [(message.timestamp, value) for _, message, value in messages if message.message_id == sys.argv[1]]
+    if not values:
+        sys.exit("no message has this key")
+    print(max(values)[1].decode())
