@@ -222,11 +222,11 @@ func ValidateArchitecture(c *model.Cluster, from, to *model.NodeImage) error {
 func ValidateImage(c *model.Cluster, image *model.NodeImage, of model.ClusterType) error {
 	if image == nil || image.ClusterType != string(of) {
 		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for %s", c.ImageID, of).
-			WithAction("enable the cluster type with an image built for it")
+			WithAction("choose an image of that type with --image-id, or ask an operator to enable the type with one")
 	}
 	if c.Version != image.Version {
 		return model.Errorf(model.CodeInvalidEntity, "version %q is not in the image, which has %s", c.Version, image.Version).
-			WithAction("leave the version out, or enable the cluster type with an image of that version")
+			WithAction("leave the version out, or choose an image of that version with --image-id")
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (r *resize) stopUpgrade(ctx context.Context, previousImage string) error {
 
 func noWayBack(cl *model.Cluster) error {
 	return model.Errorf(model.CodeStateError, "no node of cluster %s works, and the image that it last worked with is unknown or deleted", cl.Name).
-		WithAction("name an image with 'pleiad cluster change-version %s', which also ends this task", cl.Name)
+		WithAction("name an image with 'pleiad cluster change-version %s --image-id IMAGE', which also ends this task", cl.Name)
 }
 
 // undoReplacement takes back a node that is being replaced for its image, and drops its successor.

@@ -136,7 +136,8 @@ func (s *Service) StartRotation(ctx context.Context) (*model.Task, error) {
 	}
 	return s.change(ctx, "START_CA_ROTATION", func(_ *store.Tx, trust pki.Trust) ([]pki.Pair, error) {
 		if len(trust) > 1 {
-			return nil, model.Errorf(model.CodeStateError, "a rotation of the CA has already started").WithAction("finish it first")
+			return nil, model.Errorf(model.CodeStateError, "a rotation of the CA has already started").
+				WithAction("finish it first with 'pleiad ca finish-rotation'")
 		}
 		return []pki.Pair{trust.Current().Pair(), next.Pair()}, nil
 	})
@@ -146,7 +147,8 @@ func (s *Service) StartRotation(ctx context.Context) (*model.Task, error) {
 func (s *Service) FinishRotation(ctx context.Context, op model.CAFinishOperation) (*model.Task, error) {
 	return s.change(ctx, "FINISH_CA_ROTATION", func(tx *store.Tx, trust pki.Trust) ([]pki.Pair, error) {
 		if len(trust) == 1 {
-			return nil, model.Errorf(model.CodeStateError, "no rotation of the CA has started").WithAction("start one first")
+			return nil, model.Errorf(model.CodeStateError, "no rotation of the CA has started").
+				WithAction("start one with 'pleiad ca start-rotation'")
 		}
 		// Counting makes the commit conflict with a new node, which would boot with the old CA.
 		if _, err := store.VMs.Count(tx, store.Query{}); err != nil {
