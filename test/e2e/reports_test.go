@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"flag"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"strings"
@@ -129,7 +130,7 @@ func raceForFirstToken(t *testing.T, b *box) {
 		askers.Go(func() {
 			for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
 				if answer, err := neighbour.Do(request); err == nil {
-					if answer.Body.Close(); answer.StatusCode == http.StatusOK {
+					if hasToken(answer) {
 						t.Errorf("got a management token from %s, want a refusal", v.Name)
 					}
 				}
@@ -141,15 +142,23 @@ func raceForFirstToken(t *testing.T, b *box) {
 	k.delete(t)
 }
 
+// hasToken reads the body, because a client that is stopping answers any request with an empty success.
+func hasToken(answer *http.Response) bool {
+	defer answer.Body.Close()
+	body, _ := io.ReadAll(answer.Body)
+	return strings.Contains(string(body), "SecretID")
+}
+
 // shrinkAfterPromotions removes Nomad servers that have a vote when they are told to leave, as after
-// a promotion by autopilot. They stop without telling the others.
+// a promotion by autopilot. Their Nomad stops without telling the others. Their Consul leaves by itself.
 func shrinkAfterPromotions(t *testing.T, b *box) {
 	d := database{newKindTrial(t, b, "../../kinds/nomad")}
 	d.name, d.counts = "votes", map[string]int{"server": 3, "client": 1}
 	d.shape = d.counts
 	d.uploadChanged(t, "v1.6.3", func(files map[string]string) {
 		files["kind.yaml"] = strings.Replace(files["kind.yaml"], "demote: scripts/demote.sh", `demote: "true"`, 1)
-		files["scripts/leave.sh"] = strings.Replace(files["scripts/leave.sh"], "KillSignal=SIGINT", "KillSignal=SIGKILL", 1)
+		files["scripts/leave.sh"] = strings.Replace(files["scripts/leave.sh"], "systemctl daemon-reload",
+			"sed -i s/SIGINT/SIGKILL/ /run/systemd/system/nomad-*.d/leave.conf; systemctl daemon-reload", 1)
 	})
 	d.createCluster(t, d.name)
 	d.resize(t, "server", 1)
