@@ -32,7 +32,7 @@ help: ## list the targets
 # RUN selects Go tests by name in every target, and PACKAGES selects the packages of unit and conformance.
 RUN ?=
 PACKAGES ?= ./...
-list = $(shell PATH='$(PATH)' go list $(1))
+list = $(shell PATH='$(PATH)' go list -find $(1))
 # $(call on,COMMAND,IMPORT PATHS) runs the command on those that PACKAGES selects, if there are any.
 on = $(call if_any,$(1),$(filter $(call list,$(PACKAGES)),$(2)))
 if_any = $(if $(2),$(1) $(2))
@@ -156,7 +156,7 @@ devbox-down: ## remove the devbox
 # web-test, which rebuilds the page that lint verifies.
 QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
   faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'artifacts-test&' e2e-quick:700 artifacts-test:10
-SLOW_TESTS := conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-upstream test-server-upgrade test-template test-machines test-terraform test-kind-image test-kvm test-ironic test-openstack test-ec2 fuzz conformance-kubernetes soak
+SLOW_TESTS := race conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-upstream test-server-upgrade test-template test-machines test-terraform test-kind-image test-kvm test-ironic test-openstack test-ec2 fuzz conformance-kubernetes soak
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -205,11 +205,15 @@ CONTROL := ./internal/control
 
 # These parts of CONFORMANCE are slow with the race detector: the packages whose hosts are simulated, and
 # the store's tests with much data. unit runs them without it, and conformance with it.
-SIMULATED := ./internal/hypervisor/vsphere ./internal/devbox
+SIMULATED := ./internal/hypervisor/ec2 ./internal/hypervisor/vsphere ./internal/devbox
 LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
 
+# These take about six times as long with the race detector, and other tests run the same server with it.
+# unit runs them without it, and race with it.
+HEAVY := ./cmd/pleiad ./internal/cli ./internal/api/compat ./internal/imagefile ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
+
 PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon ./test/files
-RACED = $(filter-out $(call list,$(PLAIN) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
+RACED = $(filter-out $(call list,$(PLAIN) $(HEAVY) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
 # These tests read the repository through other programs, which Go's test cache does not see.
 UNCACHED := ./test/house ./test/manual ./test/released
 
@@ -218,13 +222,18 @@ unit: go ## run the unit tests
 	@hack/install test image
 	+@$(EACH) --jobs=2 --output-sync=target unit-race unit-plain unit-stores unit-uncached
 unit-plain:
-	@$(call on,$(TEST) -parallel 8,$(call list,$(PLAIN)))
+	@$(call on,$(TEST) -parallel 8,$(call list,$(PLAIN) $(HEAVY)))
 unit-race:
 	@$(call on,$(RACE) -short,$(RACED))
 unit-uncached:
 	@$(call on,$(TEST) -count=1 -parallel 8,$(call list,$(UNCACHED)))
 unit-stores:
 	@$(call on,$(TEST) -run '$(or $(RUN),Release|$(LARGE_STORES))',$(call list,./internal/store))
+
+.PHONY: race
+race: go ## run the heavy unit tests with the race detector
+	@hack/install test image
+	@$(call on,$(RACE) -timeout 20m,$(call list,$(HEAVY)))
 
 .PHONY: unit-repeat
 unit-repeat: ## run the unit tests ROUNDS times (10) with 1 thread and with 8, to find those that fail by chance
@@ -367,6 +376,7 @@ test-openstack: machine-image ## test the driver against real services of OpenSt
 test-kvm: machine-image swarm-machine-image ## test real VMs, a cluster and containers on libvirt
 	@hack/install run lxd test kvm lxd-vm storage-servers
 	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
+	$(E2E) -quick -machines -run '$(or $(RUN),TestWorkerInVM)'
 
 # make builds the release, because a build in the background of make test can outlast a test's deadline.
 .PHONY: release-test
@@ -424,11 +434,9 @@ kind-life: ## like test-kinds, without the minutes in which certificates expire
 test-kind-try: ## mend a kind with "kind try", and take the examples of "kind init" through their lives
 	$(MAKE) --no-print-directory test-kinds KINDS='$(wildcard internal/cli/examplekinds/*)' RUN='$(or $(RUN),TestKindTry|TestKinds\b)'
 
-# RabbitMQ's majority can stop serving too; see docs/reference/tested-platforms.md.
 .PHONY: test-partitions
-test-partitions: KINDS := $(filter-out examples/rabbitmq,$(KINDS))
 test-partitions: ## cut a minority of the voters off from a cluster of each folder in KINDS
-	$(MAKE) --no-print-directory test-kinds RUN=TestPartitions KINDS='$(KINDS)'
+	$(MAKE) --no-print-directory test-kinds RUN=TestPartitions
 
 .PHONY: test-lost-quorum
 test-lost-quorum: ## recover Kubernetes and each folder in KINDS from a survivor and from a backup
