@@ -283,23 +283,35 @@ func TestHostAssignsOnlyMACs(t *testing.T) {
 
 // Without a hint from the scheduler, a volume must not end up where only the control plane can use it.
 func TestVolumeIsCreatedForTheWorkers(t *testing.T) {
-	w := newMixedWorld(t)
-	id := w.create(controltest.ClusterSpec("demo", 0))
-	hostOfNew := func(name string) string {
-		t.Helper()
-		volume, err := w.s.Volumes.Create(t.Context(), fetch(w.World, store.Clusters, id), model.VolumeCreateSpec{Name: name, CapacityGB: 1})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return fetch(w.World, store.Disks, volume.ID).Host
-	}
-	if got := hostOfNew("alone"); got != "h1" {
-		t.Errorf("without workers: got a volume on %s, want it on h1", got)
-	}
-	w.Done(w.addPool(id, model.PoolCreateSpec{Name: "far", SubnetID: w.cloudSubnet}, 1))
-	for _, name := range []string{"a", "b", "c"} {
-		if got := hostOfNew(name); got != "cloud" {
-			t.Errorf("got volume %s on %s, want it on the workers' host cloud", name, got)
-		}
+	for name, change := range map[string]func(*model.HostFacts){
+		"another hypervisor": func(f *model.HostFacts) { f.Isolation = model.IsolationVM },
+		"disks that stay":    func(f *model.HostFacts) { f.Unsupported = []model.Capability{model.CapabilityDiskMoves} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := mixedWorld{kindWorld: newKindWorld(t)}
+			id := w.create(controltest.ClusterSpec("demo", 0))
+			checkHost := func(name, want string) {
+				t.Helper()
+				volume, err := w.s.Volumes.Create(t.Context(), fetch(w.World, store.Clusters, id), model.VolumeCreateSpec{Name: name, CapacityGB: 1})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if got := fetch(w.World, store.Disks, volume.ID).Host; got != want {
+					t.Errorf("got volume %s on %s, want it on %s", name, got, want)
+				}
+			}
+			checkHost("alone", "h1")
+
+			facts := sim.DefaultFacts(4, 16*controltest.GiB, 100*controltest.GiB)
+			change(&facts)
+			w.Fleet.AddHost("annex", facts)
+			annex := controltest.HostSpec("annex")
+			annex.AvailabilityZone = w.Done(w.s.Hosts.CreateZone(t.Context(), model.ZoneCreateSpec{Name: "annex"}))
+			w.Done(w.s.Hosts.CreateHost(t.Context(), annex))
+			w.Done(w.addPool(id, model.PoolCreateSpec{Name: "far", ZoneID: annex.AvailabilityZone}, 1))
+			for _, name := range []string{"a", "b", "c"} {
+				checkHost(name, "annex")
+			}
+		})
 	}
 }

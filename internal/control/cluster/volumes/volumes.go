@@ -152,28 +152,28 @@ func (s *Service) nodes(cl *model.Cluster, name string) ([]*model.VM, error) {
 	return found, err
 }
 
-// hostsFor returns the hosts on which a volume for one of the nodes may be created. A volume cannot
-// leave its type of hypervisor, so a type that has only the control plane is left out if there are workers.
+// hostsFor returns the hosts on which a volume for one of the nodes may be created. If there are
+// workers, it leaves out the hosts from which the volume could reach none of them.
 func (s *Service) hostsFor(nodes []*model.VM) []string {
-	var all, withWorkers []*model.Host
+	var all, workers []string
 	for _, v := range nodes {
-		h, err := store.Hosts.Get(s.Store, v.HostID)
-		if err != nil { // deleted, and the node is about to be replaced
-			h = &model.Host{Meta: model.Meta{ID: v.HostID}}
-		}
-		all = append(all, h)
+		all = append(all, v.HostID)
 		if v.Pool != "" {
-			withWorkers = append(withWorkers, h)
+			workers = append(workers, v.HostID)
 		}
 	}
-	var ids []string
-	for _, h := range all {
-		if len(withWorkers) == 0 || slices.ContainsFunc(withWorkers, h.SameHypervisor) {
-			ids = append(ids, h.ID)
-		}
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(from string) bool {
+		reaches := func(to string) bool { return from == to || s.disksMove(from, to) }
+		return len(workers) > 0 && !slices.ContainsFunc(workers, reaches)
+	})
+}
+
+func (s *Service) disksMove(fromID, toID string) bool {
+	from, err1 := store.Hosts.Get(s.Store, fromID)
+	to, err2 := store.Hosts.Get(s.Store, toID)
+	return err1 == nil && err2 == nil && from.SameHypervisor(to) &&
+		from.Facts.Supports(model.CapabilityDiskMoves) && to.Facts.Supports(model.CapabilityDiskMoves)
 }
 
 // Delete deletes a detached volume or a snapshot.
