@@ -208,7 +208,7 @@ CONTROL := ./internal/control
 SIMULATED := ./internal/hypervisor/ec2 ./internal/hypervisor/vsphere ./internal/devbox
 LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
 
-# These take about six times as long with the race detector, and other tests run the same server with it.
+# These take several times as long with the race detector, and other tests run the same server with it.
 # unit runs them without it, and race with it.
 HEAVY := ./cmd/pleiad ./internal/cli ./internal/api/compat ./internal/imagefile ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
 
