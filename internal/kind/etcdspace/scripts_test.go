@@ -169,10 +169,27 @@ func (c *cluster) remedy() (defragmented []string) {
 	return defragmented
 }
 
-// fill writes values of the given size until the database has this share of the quota, or etcd refuses.
+// fullest returns the size of the largest database, once every running member has applied all writes.
+// The sizes differ, because a member cannot reuse pages while one of its readers is still open.
+func (c *cluster) fullest() (size int64) {
+	c.t.Helper()
+	for _, member := range c.members {
+		server := member.Server
+		select {
+		case <-server.StopNotify():
+		default:
+			_, err := server.Range(server.AuthStore().WithRoot(c.t.Context()), &etcdserverpb.RangeRequest{Key: []byte("probe")})
+			check(c.t, err)
+			size = max(size, server.Backend().Size())
+		}
+	}
+	return size
+}
+
+// fill writes values of the given size until a database has this share of the quota, or etcd refuses.
 func (c *cluster) fill(percent int64, size int, key func(int) string) {
 	c.t.Helper()
-	for n := 0; c.members[0].Server.Backend().Size() < testQuota*percent/100; n++ {
+	for n := 0; c.fullest() < testQuota*percent/100; n++ {
 		_, err := c.client.Put(c.t.Context(), key(n), strings.Repeat("x", size))
 		if errors.Is(err, rpctypes.ErrNoSpace) {
 			break
