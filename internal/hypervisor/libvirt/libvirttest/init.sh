@@ -45,6 +45,8 @@ END
 #   - Fixed addresses. QEMU 7 translates a library again for each address at which it is loaded.
 #   - Timers may be 4 ms late. Go programs sleep for microseconds, and each switch empties QEMU's caches.
 #   - Long time slices that a waking program does not interrupt, for the same reason.
+# Leave sched/preempt alone. Changing it rewrites much of the running kernel, and QEMU before 8.1 can
+# miss such a write from another CPU. The guest then panics with "Oops: int3".
 qemu=/usr/bin/qemu-system-x86_64
 mkdir /run/bin
 cp $qemu /run/bin
@@ -52,7 +54,7 @@ ln -s /usr/share /usr/lib /run # QEMU looks for its files next to its directory
 cat >/run/qemu-wrapper <<'END'
 #!/bin/sh
 settings=$(printf 'w- %s\n' '/proc/1/timerslack_ns - - - - 4000000' '/run/debug/sched/base_slice_ns - - - - 20000000' \
-  '/run/debug/sched/features - - - - NO_WAKEUP_PREEMPTION' '/run/debug/sched/preempt - - - - none' | base64 --wrap 0)
+  '/run/debug/sched/features - - - - NO_WAKEUP_PREEMPTION' | base64 --wrap 0)
 exec /run/bin/qemu-system-x86_64 "$@" \
   -smbios 'type=11,value=io.systemd.credential:sysctl.extra=kernel.randomize_va_space=0' \
   -smbios 'type=11,value=io.systemd.credential:fstab.extra=debugfs /run/debug debugfs defaults' \
