@@ -204,6 +204,24 @@ echo subscribed`)
 	d.expect(t, "dropped replication slot", "sql -d mirror -c 'DROP SUBSCRIPTION mirror'")
 }
 
+// leaveSilentConsumer switches over while a client of logical replication confirms nothing. PostgreSQL
+// does not shut down before such a client has confirmed all changes.
+func leaveSilentConsumer(t *testing.T, d database) {
+	primary := d.holder(t)
+	d.on(t, primary, "systemd-run --unit consumer --uid postgres --setenv PGOPTIONS=-cwal_sender_timeout=0 "+
+		"pg_recvlogical --dbname app --slot silent --create-slot --start --file /dev/null")
+	d.awaitOn(t, primary, psqlAsRoot+"-c 'SELECT application_name, state FROM pg_stat_replication' | grep -x 'pg_recvlogical|streaming'")
+	d.on(t, primary, "systemctl kill --signal STOP consumer")
+	d.client.write(t, "unconfirmed")
+	const identify = "systemctl show --property InvocationID,ActiveState patroni"
+	before := d.on(t, primary, identify)
+	d.underWrites(t, func() { d.switchOver(t) })
+	if d.on(t, primary, identify) != before {
+		t.Error("the former primary stopped only when a repair restarted it")
+	}
+	d.on(t, primary, "systemctl kill --signal KILL consumer")
+}
+
 // rollBackPostgreSQL limits the address space of the servers, so that a value which fits cannot start.
 func rollBackPostgreSQL(t *testing.T, d database) {
 	d.b.refuse(t, "does not fit", "cluster", "update", d.name, "--set", "sharedBuffersMb=65536")

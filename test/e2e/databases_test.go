@@ -36,8 +36,8 @@ func TestDatabases(t *testing.T) {
 		{"postgresql", 3, 0, []mishap{
 			{"idle standby", promoteIdleStandby}, {"full disk", fillPostgreSQL}, {"full standby", fillStandby},
 			{"hung postmaster", hangPostmaster}, {"damaged primary", damagePostgreSQL}, {"empty primary", emptyPostgreSQL},
-			{"logins", connectToPostgreSQL}, {"actions", runActions}, {"logical replication", replicateLogically}, {"settings", tunePostgreSQL},
-			{"paused standby", pauseStandby}, {"rollback", rollBackPostgreSQL}, {"growth", growPostgreSQL},
+			{"logins", connectToPostgreSQL}, {"actions", runActions}, {"logical replication", replicateLogically}, {"silent consumer", leaveSilentConsumer},
+			{"settings", tunePostgreSQL}, {"paused standby", pauseStandby}, {"rollback", rollBackPostgreSQL}, {"growth", growPostgreSQL},
 		}},
 		{"valkey", 3, 0, []mishap{
 			{"slow command", blockValkey}, {"empty primary", emptyValkey}, {"damaged primary", damageValkey},
