@@ -123,6 +123,8 @@ func newKindTrial(t *testing.T, b *box, folder string) *kindTrial {
 func (k *kindTrial) run(t *testing.T, stages []kindStage) {
 	for _, stage := range stages {
 		if !t.Run(stage.name, stage.run) {
+			saved, problem, _ := k.b.try(t, 5*time.Minute, "cluster", "support-bundle", k.name, "--file", os.TempDir())
+			t.Logf("the nodes' logs: %s%s", saved, problem)
 			out, _, _ := k.b.try(t, time.Minute, "cluster", "show", k.name, "-o", "yaml")
 			t.Fatalf("cluster %s:\n%s", k.name, out)
 		}
