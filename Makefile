@@ -212,7 +212,7 @@ LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|LargeUpdate.*|NestKeeps
 # unit runs them without it, and race with it.
 HEAVY := ./cmd/pleiad ./internal/cli ./internal/api/compat ./internal/imagefile ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
 
-PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon ./test/files
+PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon ./test/files ./test/uplink
 RACED = $(filter-out $(call list,$(PLAIN) $(HEAVY) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
 # These tests read the repository through other programs, which Go's test cache does not see.
 UNCACHED := ./test/house ./test/manual ./test/released

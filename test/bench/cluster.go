@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"os"
 	"os/exec"
 	"slices"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/test/uplink"
 )
 
 // These settings avoid conflicts with other devboxes on the machine. hack/by-hand uses the
@@ -33,13 +35,16 @@ type milestones struct{ launched, api, joined, ready float64 }
 
 // onDevbox runs a part on a devbox of its own, which is in dir.
 func onDevbox(ctx context.Context, b *bench, part func(ctx context.Context, b *bench, c *client.Client, dir string) error) (err error) {
+	if err := uplink.Block(boxBridge, netip.MustParsePrefix(boxAddress)); err != nil {
+		return err
+	}
 	dir := b.path("box")
 	defer func() {
 		// Clean up even after Ctrl-C.
 		down, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Minute)
 		defer cancel()
 		_, derr := b.programs.output(b.programs.command(down, b.pleiad, "devbox", "down", "--dir", dir))
-		err = errors.Join(err, derr)
+		err = errors.Join(err, derr, uplink.Unblock(boxBridge))
 	}()
 	if _, err := b.programs.output(b.programs.command(ctx, b.pleiad, "devbox", "up", "--dir", dir, "--bridge", boxBridge,
 		"--address", boxAddress, "--port", boxPort, "--image", b.image, "--cluster", "")); err != nil {

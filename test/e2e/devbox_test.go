@@ -20,7 +20,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/testutil/wiretest"
+	"github.com/pleiad/pleiad/test/uplink"
 )
 
 // box is a devbox for one test. It does not disturb other devboxes on the machine.
@@ -106,18 +106,11 @@ func fastDir(t *testing.T) string {
 	return dir
 }
 
-// confine keeps the packets of the box's two subnets on this machine. For example, a restored API
-// server calls Services before its node has rules for them.
+// confine keeps the packets of the box's two subnets on this machine.
 func (b *box) confine(t *testing.T) {
 	t.Helper()
-	const script = `nft add table ip "$1"
-nft flush table ip "$1"
-nft add chain ip "$1" leaving '{ type filter hook postrouting priority filter; }'
-for uplink in $(ip -o -4 route show default | sed -n 's/.* dev \([^ ]*\).*/\1/p'); do
-  nft add rule ip "$1" leaving oifname "$uplink" ip saddr "$2" drop
-done`
-	wiretest.Host.Shell(t, script, b.bridge, netip.PrefixFrom(b.address.Addr(), 23).Masked().String())
-	t.Cleanup(func() { wiretest.Host.Shell(t, `nft delete table ip "$1"`, b.bridge) })
+	check(t, uplink.Block(b.bridge, netip.PrefixFrom(b.address.Addr(), 23)))
+	t.Cleanup(func() { check(t, uplink.Unblock(b.bridge)) })
 }
 
 // logFailure shows what the server, its clusters and the machine were doing if the test has failed.

@@ -3,6 +3,8 @@ package incus
 import (
 	"bytes"
 	"context"
+	"errors"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/devbox"
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
+	"github.com/pleiad/pleiad/test/uplink"
 )
 
 const bridge = "plincus0"
@@ -45,17 +48,21 @@ func TestCluster(t *testing.T) {
 		t.Fatal("PLEIAD or PLEIAD_NODE_IMAGE is not set: run this test with `make test-incus`")
 	}
 	lxdtest.RemoveDaemons(t, bridge)
+	const address = "100.64.217.1/24"
+	if err := uplink.Block(bridge, netip.MustParsePrefix(address)); err != nil {
+		t.Fatal(err)
+	}
 	dir, err := os.MkdirTemp("/var/tmp", "plincus") // the paths of t.TempDir are too long for sockets
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := devbox.Down(context.Background(), dir, t.Output()); err != nil {
+		if err := errors.Join(devbox.Down(context.Background(), dir, t.Output()), uplink.Unblock(bridge)); err != nil {
 			t.Error(err)
 		}
 	})
 	b := box(dir)
-	up := []string{"devbox", "up", "--dir", dir, "--image", image, "--bridge", bridge, "--address", "100.64.217.1/24", "--port", "17443"}
+	up := []string{"devbox", "up", "--dir", dir, "--image", image, "--bridge", bridge, "--address", address, "--port", "17443"}
 	t.Setenv(lxdhost.KindVariable, string(lxdhost.Incus))
 	t.Log(b.run(t, pleiad, up...))
 	t.Log(b.run(t, pleiad, "host", "check", "host-0"))
