@@ -92,10 +92,7 @@ func (l *uplink) read() {
 	lines.Buffer(make([]byte, 512), wire.MaxAnswer)
 	for lines.Scan() {
 		if len(lines.Bytes()) == 0 {
-			select {
-			case l.answered <- struct{}{}:
-			default:
-			}
+			nudge(l.answered)
 			continue
 		}
 		next := &linkState{outdated: make(chan struct{})}
@@ -172,6 +169,12 @@ func (l *uplink) awaitOtherPlan(ctx context.Context, hash string, wait time.Dura
 			return false
 		}
 	}
+}
+
+func (c *Client) hasLink() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.link.isUp()
 }
 
 // beatOverLink sends a heartbeat over the link, or by opening one. It returns nil if the node has no link.

@@ -1,7 +1,9 @@
 package node
 
 import (
+	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -14,6 +16,8 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/node/wire"
+	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // linker adds links to a test controller, which has none by itself.
@@ -25,6 +29,8 @@ type linker struct {
 	// busy makes it turn links away.
 	busy       atomic.Bool
 	turnedAway atomic.Int64
+	// firewall holds notices back until the next heartbeat closes it.
+	firewall atomic.Pointer[chan struct{}]
 }
 
 func (l *linker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -60,6 +66,12 @@ func (l *linker) link(w http.ResponseWriter) {
 			l.mu.Lock()
 			notice, changed := wire.Notice{Answer: l.answer, PlanHash: l.planHash}, l.planChanged
 			l.mu.Unlock()
+			if opened := l.firewall.Load(); opened != nil {
+				select {
+				case <-*opened:
+				case <-ended:
+				}
+			}
 			if !l.hangs.Load() {
 				_ = json.NewEncoder(conn).Encode(notice)
 			}
@@ -73,6 +85,9 @@ func (l *linker) link(w http.ResponseWriter) {
 	for beat := make([]byte, 1); err == nil; {
 		if _, err = io.ReadFull(conn, beat); err == nil && !l.hangs.Load() {
 			l.heartbeats.Add(1)
+			if opened := l.firewall.Swap(nil); opened != nil {
+				close(*opened)
+			}
 			_, err = conn.Write(beat)
 		}
 	}
@@ -108,6 +123,50 @@ func TestIdleNodeUsesOnlyItsLink(t *testing.T) {
 			if beats := l.heartbeats.Load(); after != before || beats < 360 {
 				w.t.Errorf("got %d requests and %d heartbeats in an idle hour, want none and at least 360", after-before, beats)
 			}
+		}
+	})
+}
+
+// A firewall that starts after a connection drops its incoming packets until one has gone out.
+func TestPlanPassesANewFirewall(t *testing.T) {
+	inWorld(t, func(w *world) {
+		l := w.addLinker("controller-2")
+		w.programs.set("nft", func(context.Context, Cmd) (Output, error) {
+			l.firewall.Store(new(make(chan struct{})))
+			return Output{}, nil
+		})
+		w.start()
+		first, second := w.plan(command("firewall", "nft")), w.plan(command("second", "true"))
+		w.ctl.give(first)
+		w.ctl.await(allDone(first))
+
+		began := time.Now()
+		w.ctl.give(second)
+		w.ctl.await(allDone(second))
+		if took := time.Since(began); took > time.Second {
+			w.t.Errorf("got the next plan after %s, want it within a second", took)
+		}
+	})
+}
+
+// Controllers close the link of a node that keeps sending more than ten heartbeats a second.
+func TestQuickStepsCauseFewHeartbeats(t *testing.T) {
+	inWorld(t, func(w *world) {
+		l := w.addLinker("controller-2")
+		w.programs.set("quick", func(ctx context.Context, _ Cmd) (Output, error) {
+			retry.Pause(ctx, 20*time.Millisecond)
+			return Output{}, nil
+		})
+		w.start()
+		var steps []plan.Step
+		for i := range 50 {
+			steps = append(steps, command(fmt.Sprint("step-", i), "quick"))
+		}
+		p := w.plan(steps...)
+		w.ctl.give(p)
+		w.ctl.await(allDone(p))
+		if got := l.heartbeats.Load(); got > 10 {
+			w.t.Errorf("got %d heartbeats in a second, want at most 10", got)
 		}
 	})
 }

@@ -25,6 +25,8 @@ const (
 	heartbeatDefault = 10 * time.Second
 	heartbeatMin     = time.Second
 	heartbeatMax     = 10 * time.Minute
+	// heartbeatEarly is the pause before a heartbeat that is sent early. Controllers accept ten a second.
+	heartbeatEarly = 150 * time.Millisecond
 
 	addressInterval = 500 * time.Millisecond
 )
@@ -79,6 +81,7 @@ type reporter struct {
 	identity *identity
 	log      *slog.Logger
 	wake     chan struct{} // holds one element if there is a change to report
+	early    chan struct{} // holds one element if the next heartbeat must not wait for its interval
 
 	mu        sync.Mutex // guards the fields below
 	facts     plan.Facts
@@ -86,13 +89,16 @@ type reporter struct {
 }
 
 func newReporter(log *slog.Logger) *reporter {
-	return &reporter{log: log, wake: make(chan struct{}, 1), heartbeat: heartbeatDefault}
+	return &reporter{log: log, wake: make(chan struct{}, 1), early: make(chan struct{}, 1), heartbeat: heartbeatDefault}
 }
 
 // changed triggers a report. It does not block.
-func (r *reporter) changed() {
+func (r *reporter) changed() { nudge(r.wake) }
+
+// nudge leaves one element in a channel that has room for one.
+func nudge(c chan<- struct{}) {
 	select {
-	case r.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -121,6 +127,10 @@ func (r *reporter) run(ctx context.Context) {
 		}
 		rep.Serial++
 		r.engine.fill(&rep)
+		// A step may have started a firewall. It drops the notices on the link until the node has sent something there.
+		if r.client.hasLink() {
+			nudge(r.early)
+		}
 		rep.Observed = r.observer.report()
 		r.mu.Lock()
 		rep.Facts = r.facts
@@ -172,14 +182,22 @@ func (r *reporter) beat(ctx context.Context, s *surveyor) {
 // pause waits for the next heartbeat. Meanwhile, a node to which the controller routes floating addresses
 // keeps reporting whether it has them.
 func (r *reporter) pause(ctx context.Context, s *surveyor, d time.Duration) bool {
-	routed := slices.ContainsFunc(s.network, func(n model.VMNetwork) bool { return n.Routed && len(n.Floating) > 0 })
-	for ; routed && d > addressInterval; d -= addressInterval {
-		if !retry.Pause(ctx, addressInterval) {
+	var addresses <-chan time.Time
+	if slices.ContainsFunc(s.network, func(n model.VMNetwork) bool { return n.Routed && len(n.Floating) > 0 }) {
+		addresses = time.Tick(addressInterval)
+	}
+	for due := time.After(d); ; {
+		select {
+		case <-addresses:
+			r.setFacts(s.facts())
+		case <-r.early:
+			return retry.Pause(ctx, heartbeatEarly)
+		case <-due:
+			return true
+		case <-ctx.Done():
 			return false
 		}
-		r.setFacts(s.facts())
 	}
-	return retry.Pause(ctx, d)
 }
 
 // apply applies the settings in a controller's answer.
