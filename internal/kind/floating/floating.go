@@ -86,11 +86,14 @@ vrrp_instance api {
 const tracking = "  track_script {\n    api\n  }\n"
 
 // holdScript activates the configuration. The name of the interface that has the node's
-// address depends on the hypervisor. "systemctl enable" would also update the package's SysV
+// address depends on the hypervisor. The file is replaced whole, because a keepalived that is
+// starting hangs if it finds it empty. "systemctl enable" would also update the package's SysV
 // script, which takes several reloads of systemd.
 const holdScript = `set -e
 interface=$(ip -o -4 address show to "$1" | awk '{ print $2; exit }')
-sed "s/INTERFACE/$interface/" "$2" >/etc/keepalived/keepalived.conf
+active=/etc/keepalived/keepalived.conf
+sed "s/INTERFACE/$interface/" "$2" >$active.new
+mv $active.new $active
 systemctl add-wants --quiet --no-reload multi-user.target keepalived.service
 systemctl reload-or-restart keepalived.service`
 
