@@ -31,12 +31,19 @@ func etcdNodes(n int) model.ClusterResizeOperation {
 func TestSharedEtcd(t *testing.T) {
 	t.Parallel()
 	var dropped atomic.Pointer[[]string]
+	unused := make(chan struct{})
 	w := controltest.New(t, func(w *controltest.World) {
-		w.Nodes.Do = func(_ context.Context, _ bootstrap.Bootstrap, step plan.Step) error {
-			if step.ID == "drop" {
+		w.Nodes.Do = func(ctx context.Context, _ bootstrap.Bootstrap, step plan.Step) error {
+			switch step.ID {
+			case "drop":
 				dropped.Store(&step.Command.Argv)
+			case "unused": // a real member stays as long as an API server uses it
+				select {
+				case <-unused:
+				case <-ctx.Done():
+				}
 			}
-			return nil
+			return ctx.Err()
 		}
 	})
 	s := w.Start()
@@ -70,8 +77,10 @@ func TestSharedEtcd(t *testing.T) {
 
 	// The dependent clusters' API servers follow changes to the etcd members.
 	w.Done(s.Clusters.ResizeCluster(ctx, lender, etcdNodes(5)))
-	w.Done(s.Clusters.ResizeCluster(ctx, lender, etcdNodes(1)))
-	w.AuditHosts()
+	shrinking, err := s.Clusters.ResizeCluster(ctx, lender, etcdNodes(1))
+	if err != nil {
+		t.Fatal(err)
+	}
 	i := slices.IndexFunc(listNodes(w, lender), func(v *model.VM) bool { return v.Pool == model.ServiceGroup })
 	left := "https://" + listNodes(w, lender)[i].Networks[0].IPAddress + ":2379"
 	controltest.Await(w, nodes.Plans, "the API server to use the remaining etcd member", func() bool {
@@ -80,6 +89,9 @@ func TestSharedEtcd(t *testing.T) {
 			return step.ID == "servers" && step.Command.Argv[len(step.Command.Argv)-1] == left
 		})
 	})
+	close(unused)
+	w.Done(shrinking, nil)
+	w.AuditHosts()
 
 	w.Done(s.Clusters.DeleteCluster(ctx, one))
 	_, err = s.Clusters.DeleteCluster(ctx, lender)
