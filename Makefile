@@ -210,7 +210,8 @@ LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|LargeUpdate.*|NestKeeps
 
 # These take several times as long with the race detector, and other tests run the same server with it.
 # unit runs them without it, and race with it.
-HEAVY := ./cmd/pleiad ./internal/cli ./internal/api/compat ./internal/imagefile ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
+HEAVY := ./cmd/pleiad ./internal/cli ./internal/api ./internal/api/compat ./internal/imagefile ./internal/manual \
+  ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
 
 PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon ./test/files ./test/uplink
 RACED = $(filter-out $(call list,$(PLAIN) $(HEAVY) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
