@@ -18,8 +18,12 @@ import (
 func TestReplicasAreUpgradedOneByOne(t *testing.T) {
 	t.Parallel()
 	const next = "v90.0.0"
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	// Each call has its own deadline, because the six starts of servers take long on a busy machine.
+	limited := func() context.Context {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		t.Cleanup(cancel)
+		return ctx
+	}
 	endpoint, _ := startEtcd(t)
 	o := Options{EtcdEndpoints: []string{endpoint}, SealKey: filepath.Join(t.TempDir(), "seal.key")}
 	replicas := []*running{start(t, o), start(t, o)}
@@ -38,10 +42,10 @@ func TestReplicasAreUpgradedOneByOne(t *testing.T) {
 		for i, r := range replicas {
 			tenants++
 			spec := types.TenantCreateSpec{Name: strings.Repeat("t", tenants)}
-			if _, err := r.client(t).Tenants.Create(ctx, spec); err != nil {
+			if _, err := r.client(t).Tenants.Create(limited(), spec); err != nil {
 				t.Fatalf("replica %d: %v", i, err)
 			}
-			if _, err := replicas[1-i].client(t).Tenants.Create(ctx, spec); !errors.Is(err, types.ErrorOf(types.CodeNameTaken)) {
+			if _, err := replicas[1-i].client(t).Tenants.Create(limited(), spec); !errors.Is(err, types.ErrorOf(types.CodeNameTaken)) {
 				t.Fatalf("replica %d: got %v for the other's tenant, want NameTaken", 1-i, err)
 			}
 		}
@@ -58,7 +62,7 @@ func TestReplicasAreUpgradedOneByOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer etcd.Close()
-	marked := etcd.Watch(ctx, "/pleiad/o/availability-zones/!needs-pleiad-"+next, clientv3.WithRev(1))
+	marked := etcd.Watch(limited(), "/pleiad/o/availability-zones/!needs-pleiad-"+next, clientv3.WithRev(1))
 	if err := replicas[1].stop(); err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +72,7 @@ func TestReplicasAreUpgradedOneByOne(t *testing.T) {
 
 	older := o
 	older.DataDir, older.Listen, older.Logger = replicas[1].dir, "127.0.0.1:0", slog.New(slog.DiscardHandler)
-	if err := Run(ctx, older); !errors.Is(err, store.ErrNewer) || !strings.Contains(err.Error(), "needs pleiad "+next) {
+	if err := Run(limited(), older); !errors.Is(err, store.ErrNewer) || !strings.Contains(err.Error(), "needs pleiad "+next) {
 		t.Errorf("got error %v from an older server, want a refusal that names %s", err, next)
 	}
 	restart(1, next)
