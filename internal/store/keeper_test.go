@@ -137,7 +137,8 @@ func TestStoreFullOfObjectsNeedsLargerQuota(t *testing.T) {
 	if err := offline.Close(); err != nil {
 		t.Fatal(err)
 	}
-	o.Quota *= 4
+	// etcd measures its file only ten times a second, so quick writes take it far beyond the quota.
+	o.Quota = 2 * s.Report().Fullest().Size
 	put(t, open(t, o), "a", 1)
 }
 
