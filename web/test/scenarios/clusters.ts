@@ -132,14 +132,34 @@ export default [
       await seeGone(pool);
 
       await seeState(page, "Ready");
+      await remove(page, "pooled");
+    },
+  },
+  {
+    name: "a canceled task is undone, which a tab that slept meanwhile shows too",
+    as: "contributor",
+    async run(page, lab) {
+      await createCluster(page, "undone");
+      await link(tabs(page), "Node pools").click();
       await act(page, "Add pool", { Name: "stuck" });
       await card(page, "Pool stuck").waitFor();
       await link(tabs(page), "Overview").click();
+
+      const sleeper = await lab.open("contributor");
+      await sleeper.clock.install();
+      await sleeper.goto(page.url());
+      await button(sleeper, "Cancel task").waitFor();
+      await sleeper.clock.pauseAt(Date.now() + 3_600_000);
+
       await act(page, "Cancel task");
       await see(page, "Undo a canceled task");
       await seeState(page, "Ready");
       await seeGone(rows(card(page, "Nodes")).filter({ hasText: "stuck" }));
-      await remove(page, "pooled");
+
+      await sleeper.clock.resume();
+      await see(sleeper, "Undo a canceled task");
+      await sleeper.close();
+      await remove(page, "undone");
     },
   },
   {

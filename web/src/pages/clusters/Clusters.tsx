@@ -161,14 +161,17 @@ const nodeColumns: Column<VM>[] = [
   },
 ];
 
-/** CurrentTask shows the task that runs or has failed. It stays after it ends, so nothing jumps. */
+/** CurrentTask shows the task that runs or has failed. After that it shows the newest, so nothing jumps. */
 export function CurrentTask({ cluster }: { cluster: Cluster }) {
   const all = useTasks(cluster.id);
-  const watched = useRef<string>();
-  watched.current = cluster.taskId ?? all.find(isOpen)?.id ?? watched.current;
+  const running = cluster.taskId ?? all.find(isOpen)?.id;
+  const watchedCluster = useRef<string>();
+  if (running) watchedCluster.current = cluster.id;
+  // The newest task may have started and ended between two updates of the page.
+  const shown = running ?? (watchedCluster.current === cluster.id ? all[0]?.id : undefined);
 
   const failed = cluster.state.endsWith("_ERROR");
-  const task = all.find(({ id, state }) => (failed ? state === "ERROR" : id === watched.current));
+  const task = all.find(({ id, state }) => (failed ? state === "ERROR" : id === shown));
   const remedy =
     cluster.state === "FATAL_ERROR"
       ? deleteClusterAction(cluster)
