@@ -11,7 +11,7 @@
 //   - The server with 10,000 VMs on simulated hosts: memory, latencies, start-up.
 //   - "pleiad diff" of 100 and of 1,000 clusters, against listing them.
 //   - A fleet (`make bench-scale`): 1,000 clusters with simulated agents, 10,000 idle nodes on one
-//     server and on three, and 10,000 clusters through a restart of their server.
+//     server and 2,000 on three, and 10,000 clusters through a restart of their server.
 //
 // It needs root, and the packages and programs that `make bench` provides. It keeps its files
 // in one directory under /var/tmp and cleans up on exit, even when interrupted.

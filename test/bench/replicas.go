@@ -16,8 +16,12 @@ import (
 	"github.com/pleiad/pleiad/test/etcdmember"
 )
 
-// replicaCount is the number of servers, and of etcd members.
-const replicaCount = 3
+const (
+	// replicaCount is the number of servers, and of etcd members.
+	replicaCount = 3
+	// fewerNodes divides the number of nodes, because six servers share the machine instead of one.
+	fewerNodes = 5
+)
 
 // replicas measures the heartbeat load on three servers that share a three-member etcd, all on
 // this machine.
@@ -28,7 +32,7 @@ func (b fleets) replicas(ctx context.Context) (err error) {
 		return err
 	}
 	in := &installation{}
-	if in.site, err = b.newSite(ctx, b.vms); err != nil {
+	if in.site, err = b.newSite(ctx, b.vms/fewerNodes); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, in.stop()) }()
