@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -72,5 +74,30 @@ func TestStatisticsAndFormatting(t *testing.T) {
 	tab.add(row{label: "a", result: "1 s", ratio: "2"})
 	if err := tab.print(&out); err != nil || !strings.HasSuffix(out.String(), "a     1 s     -            2      -\n") {
 		t.Errorf("got %q, %v, want an aligned row with dashes in the empty cells", out.String(), err)
+	}
+}
+
+func TestInterruptedRunPrintsItsResults(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var out strings.Builder
+	b := &bench{out: &out}
+	err := b.measureParts(ctx, map[string]func(context.Context) error{
+		"first":  func(context.Context) error { b.table.add(row{label: "a result"}); return nil },
+		"second": func(context.Context) error { interrupt(); return nil },
+		"third":  func(context.Context) error { t.Error("a part ran after the interruption"); return nil },
+	}, []string{"first", "second", "third"})
+	if !errors.Is(err, context.Canceled) || !strings.Contains(out.String(), "a result") {
+		t.Errorf("got %v and %q, want the interruption and the first part's row", err, out.String())
+	}
+}
+
+func TestUnknownPartIsRefusedBeforeAnyRuns(t *testing.T) {
+	b := &bench{out: &strings.Builder{}}
+	err := b.measureParts(t.Context(), map[string]func(context.Context) error{
+		"fleet": func(context.Context) error { t.Error("a part ran"); return nil },
+	}, []string{"fleet", "lrage"})
+	if want := `unknown part "lrage"; choose from fleet`; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
 	}
 }

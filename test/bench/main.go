@@ -23,10 +23,12 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -101,28 +103,35 @@ func (b *bench) run(ctx context.Context, raw string, parts []string) (err error)
 	if err := os.Chmod(b.dir, 0o711); err != nil { // containers must reach their root file systems in it
 		return err
 	}
+	return b.measureParts(ctx, b.parts(), parts)
+}
+
+// measureParts runs the named parts and prints the table. A run can take over an hour, so it checks
+// all names first, and prints what it has measured also if a part fails or ctx ends.
+func (b *bench) measureParts(ctx context.Context, parts map[string]func(context.Context) error, names []string) error {
+	for _, name := range names {
+		if parts[name] == nil {
+			return fmt.Errorf("unknown part %q; choose from %s", name, strings.Join(slices.Sorted(maps.Keys(parts)), ", "))
+		}
+	}
 	b.table.head = fmt.Sprintf("%s on %d CPUs; load at the start: %s", time.Now().Format(time.DateTime), runtime.NumCPU(), load())
 	var errs []error
-	for _, name := range parts {
-		part := b.parts()[name]
-		if part == nil {
-			return fmt.Errorf("unknown part %q", name)
+	for _, name := range names {
+		if ctx.Err() != nil {
+			break
 		}
 		fmt.Fprintf(b.out, "== %s (load %s)\n", name, load())
 		began := time.Now()
-		if err := part(ctx); err != nil {
+		if err := parts[name](ctx); err != nil {
 			err = fmt.Errorf("part %s: %w", name, err)
 			fmt.Fprintln(b.out, err)
 			errs = append(errs, err)
-		}
-		if ctx.Err() != nil {
-			return errors.Join(append(errs, context.Cause(ctx))...)
 		}
 		fmt.Fprintf(b.out, "   %.0f s\n", time.Since(began).Seconds())
 	}
 	b.table.head += "; at the end: " + load()
 	fmt.Fprintln(b.out)
-	return errors.Join(append(errs, b.table.print(b.out))...)
+	return errors.Join(append(errs, context.Cause(ctx), b.table.print(b.out))...)
 }
 
 func (b *bench) parts() map[string]func(context.Context) error {
