@@ -1,4 +1,4 @@
-# hack/lint-new applies this configuration to new files only.
+# hack/lint-code runs these linters, and hack/lint-filter exempts old files from most of them.
 version: "2"
 
 run:
@@ -26,3 +26,5 @@ linters:
 issues:
   max-issues-per-linter: 0
   max-same-issues: 0
+  # A finding from which a file is exempt must not hide another one on its line.
+  uniq-by-line: false

@@ -175,17 +175,17 @@ test-all: ## run test and every slow target, which takes hours and leaves a devb
 packages: ## install all Debian packages that building and testing need
 	@hack/install go web lint browser test release run lxd incus image disk kvm tofu
 
-.PHONY: lint lint-page lint-all lint-new
+.PHONY: lint lint-page lint-form lint-code
 lint: go $(WEB_PACKAGES) ## run the linters, and verify the modules and the built page
 	@hack/install lint
-	+@$(EACH) lint-page lint-all lint-new
+	+@$(EACH) --jobs=2 --output-sync=target lint-code lint-page lint-form
 lint-page:
 	$(NPM) run check
 	$(NPM) run lint
-lint-all:
+lint-form:
 	hack/lint
-lint-new:
-	hack/lint-new
+lint-code:
+	hack/lint-code
 
 # lint has already run vet, and GOGC trades memory for CPU time. Without the GORACE option,
 # each program would sleep for a second before it exits.
