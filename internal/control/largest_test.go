@@ -116,8 +116,8 @@ func TestGrowToLargestCluster(t *testing.T) {
 }
 
 // A cluster that exceeds etcd's limit of bytes is refused without a trace, and the advice works.
+// It runs alone: the plans of its nodes are written one by one, and each would queue behind the other tests.
 func TestClusterBeyondRequestLimitGrowsInSteps(t *testing.T) {
-	t.Parallel()
 	// Only the reservation may reach the limit. The plan of a control plane node takes half of it.
 	const requestBytes, tooMany = 64 << 10, 64
 	w := controltest.New(t, func(w *controltest.World) {
