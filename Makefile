@@ -206,7 +206,7 @@ CONTROL := ./internal/control
 # These parts of CONFORMANCE are slow with the race detector: the packages whose hosts are simulated, and
 # the store's tests with much data. unit runs them without it, and conformance with it.
 SIMULATED := ./internal/hypervisor/ec2 ./internal/hypervisor/vsphere ./internal/devbox
-LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
+LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|OpenRepeatsEach.*|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
 
 # These take several times as long with the race detector, and other tests run the same server with it.
 # unit runs them without it, and race with it.

@@ -50,10 +50,12 @@ func announced(value []byte) keyList {
 	return list
 }
 
+// begin announces this server, in place of what an earlier attempt has left.
 func (a *announcer) begin(ctx context.Context) error {
 	if !a.etcd.shared() {
 		return nil
 	}
+	a.end()
 	host, _ := os.Hostname() // for display only
 	a.name = fmt.Sprintf("%s:%d", host, os.Getpid())
 	return a.renew(ctx)

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"syscall"
@@ -77,15 +78,23 @@ func isFull(err error) bool {
 	return storageFull(err) != nil || errors.Is(err, model.ErrorOf(model.CodeStorageFull))
 }
 
+// codeOf returns gRPC's code for an error of etcd's client.
+func codeOf(err error) codes.Code {
+	if e, ok := errors.AsType[rpctypes.EtcdError](err); ok {
+		return e.Code()
+	}
+	return status.Code(err)
+}
+
+// unanswered reports whether a request timed out, or lost its connection or etcd's leader.
+func unanswered(err error) bool {
+	code := codeOf(err)
+	return errors.Is(err, context.DeadlineExceeded) || code == codes.DeadlineExceeded || code == codes.Unavailable
+}
+
 // refused reports whether etcd rejected a request without executing it.
 func refused(err error) bool {
-	var code codes.Code
-	if e, ok := errors.AsType[rpctypes.EtcdError](err); ok {
-		code = e.Code()
-	} else {
-		code = status.Code(err)
-	}
-	switch code {
+	switch codeOf(err) {
 	case codes.InvalidArgument, codes.ResourceExhausted, codes.PermissionDenied,
 		codes.Unauthenticated, codes.FailedPrecondition, codes.Unimplemented:
 		return true

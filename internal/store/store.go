@@ -129,7 +129,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	s.life.background.Go(s.reflector.run)
 	var err error
 	if !s.etcd.readOnly.Load() {
-		err = s.join(ctx)
+		err = s.persist(ctx, s.join)
 	}
 	if s.etcd.readOnly.Load() || isFull(err) {
 		s.etcd.readOnly.Store(true)
@@ -140,6 +140,17 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	}
 	s.life.background.Go(s.keeper.run)
 	return s, nil
+}
+
+// persist repeats a step of Open until etcd answers it or ctx ends. An election in etcd loses requests.
+func (s *Store) persist(ctx context.Context, step func(context.Context) error) error {
+	for attempt := 0; ; attempt++ {
+		err := step(ctx)
+		if !unanswered(err) || !retry.Pause(ctx, retry.Delay(attempt, 20*time.Millisecond, time.Second)) {
+			return err
+		}
+		s.log.Warn("etcd did not answer while the store opens; retrying", "error", err)
+	}
 }
 
 // join marks the store, and starts to follow the other servers' releases and keys. The mark comes
@@ -159,7 +170,6 @@ func (s *Store) join(ctx context.Context) error {
 // joinLater repeats the writes of Open that a full store has refused, and then allows updates.
 func (s *Store) joinLater() {
 	for ctx := s.life.ctx; ctx.Err() == nil; retry.Pause(ctx, markPoll) {
-		s.announcer.end()
 		err := s.life.outage(s.announcer.begin(ctx))
 		if err == nil {
 			err = s.join(ctx)
@@ -214,20 +224,20 @@ func (s *Store) prepare(unlimited context.Context) error {
 			return s.life.outage(err)
 		}
 	}
-	if err := s.keys.verify(ctx); err != nil {
+	if err := s.persist(ctx, s.keys.verify); err != nil {
 		return s.life.outage(err)
 	}
-	if err := s.guard.check(ctx); err != nil {
+	if err := s.persist(ctx, s.guard.check); err != nil {
 		return err
 	}
-	if err := s.etcd.measureLimits(ctx); isFull(err) { // older versions of etcd do not answer then
+	if err := s.persist(ctx, s.etcd.measureLimits); isFull(err) { // older versions of etcd do not answer then
 		s.etcd.assumeLimits()
 	} else if err != nil {
 		return s.life.outage(err)
 	}
 	// Announce our keys before reading which key is in use, so that no other server can
 	// switch to a key that we do not have. The same goes for our release and the mark.
-	if err := s.announcer.begin(ctx); isFull(err) {
+	if err := s.persist(ctx, s.announcer.begin); isFull(err) {
 		s.etcd.readOnly.Store(true)
 	} else if err != nil {
 		return s.life.outage(err)
