@@ -57,8 +57,8 @@ func restoreBackup(w *controltest.World, content []byte, endpoints []string) {
 }
 
 // A backup taken during a cluster's creation restores every object, and the creation then completes.
+// It runs alone, because the three members of its etcd miss their heartbeats while other tests keep the process busy.
 func TestRestoreDrill(t *testing.T) {
-	t.Parallel()
 	controltest.Slow(t)
 	outcomes := runWithoutFaults(t, clusterLifecycle)
 	created, deleted := outcomes[0], outcomes[len(outcomes)-1]
