@@ -280,11 +280,12 @@ screenshots: webserver ## take screenshots of all web pages, and update those in
 # members, and unit has the large stores.
 REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|$(LARGE_STORES)
 
-# These tests mostly wait, so four can share two cores.
+# These tests mostly wait, so four can share two cores. Go's test cache does not see the daemons:
+# after an upgrade of one, run conformance.
 .PHONY: conformance-quick
 conformance-quick: go ## like conformance, without the repeated cases
 	@hack/install test run lxd incus image kvm
-	@$(call on,$(RACE) -count=1 -p 4 -timeout 20m -skip '$(REPEATED)',$(filter-out $(call list,$(SIMULATED)),$(call list,$(CONFORMANCE))))
+	@$(call on,$(RACE) -p 4 -timeout 20m -skip '$(REPEATED)',$(filter-out $(call list,$(SIMULATED)),$(call list,$(CONFORMANCE))))
 
 .PHONY: conformance
 conformance: go ## test the store and the drivers against real etcd, LXD and libvirt daemons

@@ -47,7 +47,7 @@ var rooms = [][]string{
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
 	{"internal/pki", "internal/retry"},
 	{"internal/idp", "internal/kubeconfig", "internal/passwordcheck", "web"},
-	{"internal/testutil/borrowed", "internal/testutil/wiretest", "internal/testutil/porttest", "internal/testutil/tofutest", "internal/atomicfile"},
+	{"internal/testutil/borrowed", "internal/testutil/wiretest", "internal/testutil/porttest", "internal/testutil/programtest", "internal/testutil/tofutest", "internal/atomicfile"},
 	{"internal/server/localserver"},
 	{"nodeimage/archive"},
 	{"internal/store"},

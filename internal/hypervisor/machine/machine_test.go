@@ -3,6 +3,7 @@ package machine_test
 import (
 	"bytes"
 	"context"
+	"embed"
 	"errors"
 	"fmt"
 	"net"
@@ -24,6 +25,7 @@ import (
 	"github.com/pleiad/pleiad/internal/machined/host"
 	"github.com/pleiad/pleiad/internal/machined/machinetest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/testutil/programtest"
 )
 
 func TestMain(m *testing.M) {
@@ -111,10 +113,14 @@ func (r *rig) console(string) string {
 	return string(text)
 }
 
+//go:embed testdata/init
+var initSource embed.FS
+
 func buildImage(t *testing.T) func() (hypervisor.Payload, error) {
 	dir := t.TempDir()
-	const script = `CGO_ENABLED=0 go build -ldflags '-s -w' -o "$1/root/sbin/init" ./testdata/init && mksquashfs "$1/root" "$1/image" -quiet -no-progress`
-	if out, err := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", dir).CombinedOutput(); err != nil {
+	root := filepath.Join(dir, "root")
+	programtest.Build(t, initSource, "testdata/init", filepath.Join(root, "sbin", "init"))
+	if out, err := exec.CommandContext(t.Context(), "mksquashfs", root, filepath.Join(dir, "image"), "-quiet", "-no-progress").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	image, err := os.ReadFile(filepath.Join(dir, "image"))

@@ -11,6 +11,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"embed"
 	"encoding/hex"
 	"fmt"
 	"net/netip"
@@ -24,7 +25,11 @@ import (
 
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
+	"github.com/pleiad/pleiad/internal/testutil/programtest"
 )
+
+//go:embed tinyinit
+var tinyinit embed.FS
 
 // Image is an LXD image in two parts.
 type Image struct {
@@ -46,10 +51,7 @@ func BuildImage(t testing.TB) Image {
 			t.Fatal(err)
 		}
 	}
-	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", filepath.Join(root, "sbin", "init"),
-		"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest/tinyinit")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	run(t, build)
+	programtest.Build(t, tinyinit, "tinyinit", filepath.Join(root, "sbin", "init"))
 	squashfs := filepath.Join(dir, "root.squashfs")
 	run(t, exec.Command("mksquashfs", root, squashfs, "-comp", "gzip", "-Xcompression-level", "1", "-all-root", "-no-progress"))
 	data, err := os.ReadFile(squashfs)
