@@ -3,7 +3,10 @@
 
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
+# A nested make must get the same PATH, on which the results in Go's test cache depend.
+ifeq ($(findstring /usr/local/go/bin,$(PATH)),)
 export PATH := $(PATH):/usr/local/go/bin
+endif
 
 # The program, the linters, the tests and the image builder use the same compiler settings,
 # so that they share Go's build cache. None of them needs debug information.

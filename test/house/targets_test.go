@@ -127,3 +127,12 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 		}
 	}
 }
+
+// Go's test cache depends on the PATH of a test that starts programs, so targets share results only if they have the same.
+func TestNestedTargetsHaveTheSamePath(t *testing.T) {
+	const rules = "outer: ; @echo \"$$PATH\" && $(MAKE) inner\ninner: ; @echo \"$$PATH\""
+	paths := output(t, root(t), "make", "--silent", "--eval", rules, "outer")
+	if outer, inner, _ := strings.Cut(strings.TrimSpace(paths), "\n"); inner != outer {
+		t.Errorf("got the PATH %s in a nested make, want %s", inner, outer)
+	}
+}
