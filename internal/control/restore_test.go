@@ -57,7 +57,7 @@ func restoreBackup(w *controltest.World, content []byte, endpoints []string) {
 }
 
 // A backup taken during a cluster's creation restores every object, and the creation then completes.
-// It runs alone, because the three members of its etcd miss their heartbeats while other tests keep the process busy.
+// It runs alone, because the three members of its etcd answer too late while other tests keep the process busy.
 func TestRestoreDrill(t *testing.T) {
 	controltest.Slow(t)
 	outcomes := runWithoutFaults(t, clusterLifecycle)
