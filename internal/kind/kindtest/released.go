@@ -33,6 +33,11 @@ type recording struct {
 // Releases checks that a kind leaves the running clusters of earlier releases alone.
 type Releases struct {
 	Kind kind.Kind
+	// Folder is the folder of the kind's recordings within that of each release. It is empty for the
+	// first kind of a package.
+	Folder string
+	// Library, if set, gives each cluster the kind in its image, as a server does. Kind then only names the type.
+	Library kind.Library
 	// Prepare adapts a World to the kind. It may be nil.
 	Prepare func(w *World)
 	// Observe returns the output of an observation in a healthy cluster.
@@ -46,8 +51,8 @@ type Releases struct {
 // get a new one, refuse its plan or be taken away, or if the cluster does not stay ready.
 func (r Releases) Check(t *testing.T, dir string) {
 	t.Helper()
-	for _, file := range recordings(t, dir) {
-		name := filepath.Base(filepath.Dir(file)) + "/" + strings.TrimSuffix(filepath.Base(file), recordingSuffix)
+	for _, file := range r.recordings(t, dir) {
+		name := strings.TrimSuffix(strings.TrimPrefix(file, dir+"/"), recordingSuffix)
 		t.Run(name, func(t *testing.T) {
 			if problems := r.takeOver(t, readRecording(t, file)); len(problems) > 0 {
 				t.Errorf("the running cluster is disturbed:\n%s", strings.Join(problems, "\n"))
@@ -56,10 +61,24 @@ func (r Releases) Check(t *testing.T, dir string) {
 	}
 }
 
+// kindOf returns the kind that the clusters with an image follow.
+func (r Releases) kindOf(t *testing.T, image *model.NodeImage) kind.Kind {
+	t.Helper()
+	if r.Library == nil {
+		return r.Kind
+	}
+
+	k, err := r.Library.Of(image)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return k
+}
+
 // takeOver returns what disturbs a recorded cluster, at once and an hour later.
 func (r Releases) takeOver(t *testing.T, rec recording) []string {
 	t.Helper()
-	w := &World{simulation.Of(r.Kind, rec.View)}
+	w := &World{simulation.Of(r.kindOf(t, rec.Image), rec.View)}
 	if r.Prepare != nil {
 		r.Prepare(w)
 	}
@@ -135,9 +154,9 @@ func (r Releases) advance(w *World, n *kind.Node) bool {
 }
 
 // recordings returns the files of all releases in dir, the oldest release first.
-func recordings(t *testing.T, dir string) []string {
+func (r Releases) recordings(t *testing.T, dir string) []string {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(dir, "*", "*"+recordingSuffix))
+	files, err := filepath.Glob(filepath.Join(dir, "*", r.Folder, "*"+recordingSuffix))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no recorded clusters in %s: %v", dir, err)
 	}

@@ -29,16 +29,21 @@ type Recorder struct {
 
 // Record lets build record clusters, and checks that the current code leaves them alone. With the
 // path of this release's node image, it adds them to ReleasesDir. Without one, it discards them.
+// It skips the test if the image is of another type.
 func (r Releases) Record(t *testing.T, imageFile string, build func(*Recorder)) {
 	t.Helper()
 	rec, root := &Recorder{t: t, releases: r, agent: currentAgent()}, t.TempDir()
-	rec.dir = filepath.Join(root, version.Number)
+	rec.dir = filepath.Join(root, version.Number, r.Folder)
 	if imageFile != "" {
 		rec.image = readImage(t, imageFile)
 	} else {
-		files := recordings(t, ReleasesDir)
+		files := r.recordings(t, ReleasesDir)
 		rec.image = readRecording(t, files[len(files)-1]).Image
 	}
+	if got := kind.TypeOf(rec.image); got != r.Kind.Type() {
+		t.Skipf("the image is for %s", got)
+	}
+
 	build(rec)
 	r.NewSteps = nil
 	r.Check(t, root)
@@ -80,7 +85,7 @@ func (r *Recorder) New(controlPlane, workers int, adapt ...func(*model.Cluster))
 	for _, f := range adapt {
 		f(c)
 	}
-	w := New(r.releases.Kind, c, r.image)
+	w := New(r.releases.kindOf(r.t, r.image), c, r.image)
 	if r.releases.Prepare != nil {
 		r.releases.Prepare(w)
 	}
