@@ -22,7 +22,7 @@ import (
 
 // release is the newest version in testdata/releases: the next version to be released or, if the
 // stored format has not changed since, the last one. The files of published releases never change.
-const release = "v0.6.0"
+const release = "v0.7.0"
 
 var update = flag.Bool("update", false, "rewrite testdata/releases for version "+release)
 

@@ -8,7 +8,7 @@ import (
 )
 
 // Number is the release that this source belongs to. Builds and packages take it from here.
-const Number = "v0.6.0"
+const Number = "v0.7.0"
 
 // revision is what hack/revision prints. The linker sets it, because Go records no commit in a
 // linked worktree of Git.

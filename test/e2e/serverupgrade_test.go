@@ -15,8 +15,8 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// lastRelease is the commit of v0.5.0.
-const lastRelease = "b072acc"
+// lastRelease is the commit of v0.6.0.
+const lastRelease = "05a1d57"
 
 // calmPeriod is how long the nodes are watched after the upgrade, because a new server can act with a delay.
 const calmPeriod = 2 * time.Minute
