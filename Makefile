@@ -516,7 +516,7 @@ test-upstream: image ## build an image from local mirrors of upstream without Go
 test-server-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
 test-server-upgrade: build ## upgrade the last release's server under running clusters
 	@hack/install image run lxd test
-	$(E2E) -run TestServerUpgrade
+	$(E2E) -run '$(or $(RUN),TestServerUpgrade)'
 
 .PHONY: conformance-kubernetes
 conformance-kubernetes: devbox ## run Kubernetes' conformance tests on the devbox

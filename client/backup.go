@@ -24,6 +24,11 @@ func (b Backups) OfCluster(ctx context.Context, clusterID string) ([]types.Clust
 	return all[types.ClusterBackup](ctx, b.c, at("clusters", clusterID, "backups"))
 }
 
+// OfDeletedClusters lists the backups of deleted clusters, also those of deleted projects. The filter is tenantId.
+func (b Backups) OfDeletedClusters(ctx context.Context, filters ...Filter) ([]types.ClusterBackup, error) {
+	return all[types.ClusterBackup](ctx, b.c, at("backups"), append([]Filter{{Field: "clusterDeleted", Value: "true"}}, filters...)...)
+}
+
 // Create backs up a cluster.
 func (b Backups) Create(ctx context.Context, clusterID string, spec types.ClusterBackupCreateSpec) (*types.Task, error) {
 	return b.c.create(ctx, at("clusters", clusterID, "backups"), spec)

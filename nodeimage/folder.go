@@ -152,6 +152,9 @@ func (f *kindFolder) suiteWarnings() []string {
 func (f *kindFolder) describe(m *archive.Manifest) {
 	m.Definition = maps.Clone(f.definition)
 	declared.Stamp(m.Definition)
+	image := map[string]string{"customize": f.Script}
+	maps.Copy(image, f.Files)
+	declared.StampFiles(m.Definition, image)
 	f.describeSoftware(m.Components)
 }
 

@@ -35,8 +35,25 @@ func TestManifestCarriesTheKind(t *testing.T) {
 		m, err := Manifest(dir, version)
 		check(t, err)
 		declared.Stamp(want)
+		declared.StampFiles(want, map[string]string{"customize": ""})
 		if m.Kind != "OWN" || m.Version != version || !maps.Equal(m.Definition, want) || !maps.Equal(m.Components, components) {
 			t.Errorf("got %s %s with %v and %d files, want OWN %s with %v and %d", m.Kind, m.Version, m.Components, len(m.Definition), version, components, len(want))
+		}
+	}
+}
+
+// A mend must not reach a folder in which an operator has changed anything that runs on the nodes.
+func TestDefinitionDiffersWithTheImagesFiles(t *testing.T) {
+	digests := map[string]bool{}
+	for _, changes := range []map[string]string{
+		nil, {"files/etc/own": "a"}, {"files/etc/own": "b"}, {"recipe.yaml": "version: v1.0.0\ncustomize: own.sh", "own.sh": "true"},
+	} {
+		m, err := Manifest(writeFolder(t, changes), "")
+		check(t, err)
+		if digest := declared.Digest(m.Definition); digests[digest] {
+			t.Errorf("with %v: got the digest of another folder, want a new one", changes)
+		} else {
+			digests[digest] = true
 		}
 	}
 }

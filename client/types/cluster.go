@@ -89,6 +89,8 @@ type Cluster struct {
 	// Reserved is the part of the project's quota that the cluster uses. It is returned
 	// when the cluster is deleted.
 	Reserved []QuotaLineItem `json:"reserved,omitempty"`
+	// Retention of the change log before the last change of the schedule. Unless the schedule sets one, it is at least that long.
+	FormerRetentionMinutes int `json:"formerRetentionMinutes,omitempty"`
 	// BackupSchedule applies if the cluster's type and image support backups.
 	BackupSchedule BackupSchedule `json:"backupSchedule,omitzero"`
 	// Whether a change of version was canceled, so that nodes of the previous image stay.

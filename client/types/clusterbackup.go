@@ -14,7 +14,7 @@ const CodeBackupNotFound Code = "BackupNotFound"
 const CodeVolumesWithoutClaim Code = "VolumesWithoutClaim"
 
 // ClusterBackup is a copy of a cluster's state, without the contents of its volumes. It belongs
-// to the project, and outlives the cluster.
+// to the project and outlives the cluster. If the project is deleted too, it belongs to the tenant.
 type ClusterBackup struct {
 	Meta
 	// CREATING or READY. A backup that fails is deleted.
@@ -56,6 +56,12 @@ type ClusterBackup struct {
 	LogID string `json:"logId,omitempty"`
 	// The cluster can be restored to any time from receivedTime to this one, where the change log ends or the next backup takes over.
 	RecoverableUntil int64 `json:"recoverableUntil,omitempty"`
+	// Set once its cluster is deleted. A scheduled backup expires 30 days later.
+	ClusterDeletedTime int64 `json:"clusterDeletedTime,omitempty"`
+	// Set once its cluster is deleted.
+	TenantID string `json:"tenantId,omitempty"`
+	// Set once its cluster is deleted.
+	ProjectName string `json:"projectName,omitempty"`
 
 	others otherFields
 }
@@ -98,6 +104,17 @@ type BackupSchedule struct {
 	IntervalMinutes int `json:"intervalMinutes,omitempty"`
 	// Number of scheduled backups to keep, 1 to 200. Default: 24.
 	Keep int `json:"keep,omitempty"`
+	// How long the change log is kept, 5 to 2016000. Default: keep times the interval, but never shorter than it was.
+	RetentionMinutes int `json:"retentionMinutes,omitempty"`
+}
+
+// LogRetention returns how far back the cluster's change log reaches, if it has one.
+func (c *Cluster) LogRetention() time.Duration {
+	s := c.BackupSchedule
+	if s.RetentionMinutes != 0 {
+		return time.Duration(s.RetentionMinutes) * time.Minute
+	}
+	return max(time.Duration(s.Kept())*s.Interval(), time.Duration(c.FormerRetentionMinutes)*time.Minute)
 }
 
 // Interval returns the time between backups.

@@ -32,7 +32,7 @@ type ClusterKind struct {
 	Actions     []ClusterAction `json:"actions,omitempty"`
 	// Roles of the logins for applications. A type without any has no such logins.
 	LoginRoles []LoginRole `json:"loginRoles,omitempty"`
-	// Values: addOns, advancedSettings, autoscaling, backups, certificates, converged, hardening, kubeconfig, labels, metrics, podCidr, registryPasswords, serviceCidr, sharedService, workloads.
+	// Values: addOns, advancedSettings, autoscaling, backups, certificates, changeLog, converged, hardening, kubeconfig, labels, metrics, podCidr, registryPasswords, serviceCidr, sharedService, workloads.
 	Features []KindFeature `json:"features,omitempty"`
 	// A command to try once 'pleiad cluster env' has set up the client.
 	Example string `json:"example,omitempty"`
@@ -48,6 +48,7 @@ const (
 	FeatureAutoscaling       KindFeature = "autoscaling"
 	FeatureBackups           KindFeature = "backups"
 	FeatureCertificates      KindFeature = "certificates" // users connect with client certificates
+	FeatureChangeLog         KindFeature = "changeLog"    // it can be restored to a point in time
 	FeatureConverged         KindFeature = "converged"    // the control plane can run workloads, or not
 	FeatureHardening         KindFeature = "hardening"
 	FeatureKubeconfig        KindFeature = "kubeconfig"

@@ -5,6 +5,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"strconv"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -36,16 +37,21 @@ var clusterBackups = &noun[model.ClusterBackup]{
 	description: description{tag: "backups", kind: "backup", path: "/v1/backups", notFound: model.CodeBackupNotFound},
 	source:      stored(store.ClusterBackups, "clusterId", "projectId"),
 	head:        func(v *model.ClusterBackup) head { return headOf(&v.Meta) },
-	place:       func(v *model.ClusterBackup) place { return place{projectID: v.ProjectID, clusterID: v.ClusterID} },
+	place: func(v *model.ClusterBackup) place {
+		return place{tenantID: v.TenantID, projectID: v.ProjectID, clusterID: v.ClusterID}
+	},
 	filters: map[string]func(*model.ClusterBackup) []string{
-		"name":      value(func(v *model.ClusterBackup) string { return v.Name }),
-		"projectId": value(func(v *model.ClusterBackup) string { return v.ProjectID }),
-		"clusterId": value(func(v *model.ClusterBackup) string { return v.ClusterID }),
+		"name":           value(func(v *model.ClusterBackup) string { return v.Name }),
+		"projectId":      value(func(v *model.ClusterBackup) string { return v.ProjectID }),
+		"clusterId":      value(func(v *model.ClusterBackup) string { return v.ClusterID }),
+		"tenantId":       value(func(v *model.ClusterBackup) string { return v.TenantID }),
+		"clusterDeleted": value(func(v *model.ClusterBackup) string { return strconv.FormatBool(v.ClusterDeletedTime != 0) }),
 	},
 }
 
 func clusterBackupRoutes(s *server) {
 	n, service := clusterBackups, s.ClusterBackups
+	list(s, n.op("listBackups", "GET /v1/backups", "List the backups of clusters, including those of deleted projects"), n, "clusterDeleted", "tenantId", "clusterId", "name")
 	listIn(s, n.op("listProjectBackups", "GET /v1/projects/{id}/backups", "List the backups of a project's clusters, including deleted clusters"), projects, "projectId", n, "name")
 	listIn(s, n.op("listClusterBackups", "GET /v1/clusters/{id}/backups", "List the backups of a cluster"), clusters, "clusterId", n, "name")
 	change(s, n.op("createClusterBackup", "POST /v1/clusters/{id}/backups", "Back up a cluster"), clusters, service.CreateBackup)

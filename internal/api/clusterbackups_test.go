@@ -89,6 +89,21 @@ func TestOnlyOwnersCreateClustersFromBackups(t *testing.T) {
 	}
 }
 
+func TestBackupsOfADeletedProjectAreTheTenants(t *testing.T) {
+	s := newSociety()
+	for _, caller := range s.callers {
+		_, listed := s.send(caller, "GET /v1/backups?clusterDeleted=true", "")
+		if got, want := strings.Contains(listed, "left-behind"), slices.Contains(strings.Fields(tenantReaders), caller); got != want {
+			t.Errorf("%s: got the list %s, want the backup in it: %t", caller, listed, want)
+		}
+
+		status, text := s.send(caller, "GET /v1/backups/left-behind/content", "")
+		if got, want := status == http.StatusOK, slices.Contains(strings.Fields(tenantOwners), caller); got != want {
+			t.Errorf("%s: got %d %s, want allowed = %t", caller, status, text, want)
+		}
+	}
+}
+
 func (fakeClusterBackups) PlanRecovery(_ context.Context, _ string, op model.ClusterRecoverOperation) (model.RecoveryPlan, error) {
 	return model.RecoveryPlan{Operation: op, Replaced: []string{}, Losses: []string{}}, nil
 }

@@ -31,6 +31,8 @@ func keywordsOf(s *server, noun, field string) []string {
 	switch {
 	case field == "state":
 		return []string{string(model.TaskQueued), string(model.TaskStarted), string(model.TaskCompleted), string(model.TaskError)}
+	case field == "clusterDeleted":
+		return []string{"true", "false"}
 	case field == "usageTag":
 		return []string{"MGMT", "CLOUD", "IMAGE"}
 	case field == "kind" && noun == "flavor":

@@ -112,6 +112,7 @@ func newSociety() *society {
 	add(&c, subnets, "of-tenant", model.Subnet{TenantID: "tenant"})
 	add(&c, subnets, "of-project", model.Subnet{TenantID: "tenant", ProjectID: "project"})
 	add(&c, disks, "volume", model.Disk{ProjectID: "project", ClusterID: "cluster"})
+	add(&c, clusterBackups, "left-behind", model.ClusterBackup{TenantID: "tenant", ProjectID: "deleted", ClusterID: "deleted", ClusterDeletedTime: 1})
 	add(&c, images, "private", model.Image{ProjectID: "project"})
 	add(&c, tasks, "ticket", model.Task{Operation: model.GetMKSTicket, ProjectID: "project", RequestedBy: "vm-owner"})
 	for operation, entity := range taskEntities {

@@ -64,6 +64,7 @@ var table = []struct {
 	{"DELETE /v1/projects/{id}", tenantOwners, "/v1/projects/project", ""},
 	{"GET /v1/projects/{id}/tasks", projectReaders, "/v1/projects/project/tasks", ""},
 
+	{"GET /v1/backups", allUsers, "", ""},
 	{"GET /v1/projects/{id}/backups", vmReaders, "/v1/projects/project/backups", ""},
 	{"GET /v1/clusters/{id}/backups", clusterReaders, "/v1/clusters/cluster/backups", ""},
 	{"POST /v1/clusters/{id}/backups", clusterWriters, "/v1/clusters/cluster/backups", `{"name":"a"}`},

@@ -287,6 +287,7 @@ var rules = map[string]rule{
 	"POST /v1/clusters/{id}/pools/{pool}/resize": need(policy.Change, clusters),
 	"DELETE /v1/clusters/{id}/pools/{pool}":      need(policy.Change, clusters),
 
+	"GET /v1/backups":                       anyUser,
 	"GET /v1/projects/{id}/backups":         need(policy.Find, projects),
 	"GET /v1/clusters/{id}/backups":         need(policy.View, clusters),
 	"POST /v1/clusters/{id}/backups":        need(policy.Change, clusters),

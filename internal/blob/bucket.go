@@ -1,10 +1,7 @@
 package blob
 
 import (
-	"bytes"
 	"context"
-	"crypto/md5"
-	"encoding/base64"
 	"fmt"
 	"io"
 	"io/fs"
@@ -20,11 +17,6 @@ import (
 )
 
 const (
-	// The parts of an upload grow, so that a small file needs little memory, and S3's limit of 10,000
-	// parts still allows 6 TB.
-	firstPart  = 8 << 20
-	partGrowth = 128 << 10
-
 	attempts     = 4
 	abortTimeout = 10 * time.Second
 )
@@ -33,6 +25,7 @@ const (
 type Bucket struct {
 	s3           *minio.Core
 	name, prefix string
+	partSize     int64
 }
 
 // NewBucket sends no request. It uses only the spec's credentials, and never those of the machine.
@@ -45,14 +38,14 @@ func NewBucket(spec model.BackupStorageSpec) (*Bucket, error) {
 		Creds: credentials.NewStaticV4(spec.AccessKey, spec.SecretKey, ""), Region: spec.Region,
 		Secure: at.Scheme == "https", Transport: newTransport(spec.TrustBundle), MaxRetries: attempts,
 	})
-	return &Bucket{s3, at.Name, at.Prefix}, err
+	return &Bucket{s3, at.Name, at.Prefix, defaultPart}, err
 }
 
 func (b *Bucket) object(key string) string { return path.Join(b.prefix, key) }
 
 // Put implements Store.
 func (b *Bucket) Put(ctx context.Context, key string, r io.Reader) error {
-	p := &part{from: r}
+	p := &part{from: r, size: b.partSize}
 	if err := p.next(); err != nil {
 		return err
 	}
@@ -70,50 +63,6 @@ func (b *Bucket) Put(ctx context.Context, key string, r io.Reader) error {
 		_ = b.s3.AbortMultipartUpload(ctx, b.name, b.object(key), upload) // DeleteFolder finds what is left
 	}
 	return err
-}
-
-func (b *Bucket) putParts(ctx context.Context, object, upload string, p *part) error {
-	var done []minio.CompletePart
-	for p.Len() > 0 {
-		sent, err := b.s3.PutObjectPart(ctx, b.name, object, upload, p.number, p.reader(), int64(p.Len()),
-			minio.PutObjectPartOptions{Md5Base64: p.sum(), DisableContentSha256: true})
-		if err != nil {
-			return err
-		}
-		done = append(done, minio.CompletePart{PartNumber: p.number, ETag: sent.ETag})
-		if err := p.next(); err != nil {
-			return err
-		}
-	}
-	_, err := b.s3.CompleteMultipartUpload(ctx, b.name, object, upload, done, minio.PutObjectOptions{})
-	return err
-}
-
-// part holds one piece of a stream, so that a failed request can be repeated.
-type part struct {
-	bytes.Buffer
-	from   io.Reader
-	number int
-	last   bool
-}
-
-func (p *part) next() error {
-	p.Reset()
-	if p.last {
-		return nil
-	}
-	size := int64(firstPart + p.number*partGrowth)
-	n, err := p.ReadFrom(io.LimitReader(p.from, size))
-	p.number, p.last = p.number+1, n < size
-	return err
-}
-
-func (p *part) reader() io.Reader { return bytes.NewReader(p.Bytes()) }
-
-// sum returns the one checksum that all S3 servers know.
-func (p *part) sum() string {
-	sum := md5.Sum(p.Bytes())
-	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
 // Open implements Store.

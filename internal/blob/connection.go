@@ -56,12 +56,16 @@ func (c watchedConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
+const adviceParts = "backups need multipart uploads as in Amazon S3; allow them for the keys, or choose another storage"
+
 var adviceByCode = map[string]string{
 	"NoSuchBucket":                 "create the bucket, or correct its name in the URL",
 	"InvalidAccessKeyId":           "check the access key",
 	"SignatureDoesNotMatch":        "check the secret key",
 	"AccessDenied":                 "check the keys, and allow them to list, read, write and delete objects",
 	"AuthorizationHeaderMalformed": "pass the bucket's region with --region",
+	"InvalidPart":                  adviceParts,
+	"NotImplemented":               adviceParts,
 	"RequestTimeTooSkewed":         "correct the clock of this machine or of the storage",
 }
 
@@ -72,6 +76,8 @@ func Explain(err error) *model.Error {
 		advice = cmp.Or(adviceByCode[refusal.Code], advice)
 	} else if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		advice = "pass the certificate of the storage's CA with --trust-bundle"
+	} else if errors.Is(err, errChangedContent) {
+		advice = adviceParts
 	}
 	return model.Errorf(model.CodeBackupStorage, "cannot use the bucket: %.500s", strings.TrimSuffix(err.Error(), ".")).WithAction("%s", advice)
 }

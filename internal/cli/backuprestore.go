@@ -64,14 +64,24 @@ func restoreEffect(b *types.ClusterBackup, target model.RestoreTarget) string {
 }
 
 // fillBackup lets a new cluster start from what --from-backup names. The backup has the default of the type.
-func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, spec *types.ClusterCreateSpec) (err error) {
-	switch timed := c.Flags().Changed("time"); {
+func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, spec *types.ClusterCreateSpec) error {
+	timed := c.Flags().Changed("time")
+	switch {
 	case name == "" && timed:
 		return usagef("--time needs --from-backup, with a backup or its cluster")
-	case name == "", spec.Type != "" && !timed:
+	case name == "":
+		return nil
+	}
+
+	name, err := inDeletedProject(ctx, s, c, name)
+	if err != nil {
+		return err
+	}
+	if spec.Type != "" && !timed {
 		spec.BackupID, err = clusterBackups.optionalID(ctx, s, name)
 		return err
 	}
+
 	b, target, err := findRestorePoint(ctx, s, c, name)
 	if err != nil {
 		return err
@@ -80,13 +90,48 @@ func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, 
 	return nil
 }
 
+// inDeletedProject returns the id of the backup that a name and the command's --time select among those of
+// deleted projects. If there is none, it returns the name.
+func inDeletedProject(ctx context.Context, s *session, c *cobra.Command, name string) (string, error) {
+	left, err := leftByDeletedProject(ctx, s, name)
+	if err != nil || len(left) == 0 {
+		return name, err
+	}
+	if i := slices.IndexFunc(left, func(b types.ClusterBackup) bool { return strings.EqualFold(b.Name, name) }); i >= 0 {
+		return left[i].ID, nil
+	}
+	if !c.Flags().Changed("time") {
+		return "", fmt.Errorf("%s is a cluster of the deleted project %s; pass the id of a backup from \"pleiad cluster backup list --deleted\", or --time if the cluster saved its changes",
+			name, left[0].ProjectName)
+	}
+
+	target, err := restoreTarget(c)
+	if err != nil {
+		return "", err
+	}
+	b, err := chooseBackup(left, target)
+	if err != nil {
+		return "", err
+	}
+	return b.ID, nil
+}
+
+// restoreTarget reads the command's --time.
+func restoreTarget(c *cobra.Command) (model.RestoreTarget, error) {
+	target, err := model.ParseRestoreTarget(c.Flag("time").Value.String(), time.Now())
+	if err != nil {
+		cause := model.AsError(err)
+		return target, withAction(usagef("--%s", cause.Message), cause.Action)
+	}
+	return target, nil
+}
+
 // findRestorePoint returns the backup that a user names, and the command's --time. With a time, the
 // user can name a cluster instead.
 func findRestorePoint(ctx context.Context, s *session, c *cobra.Command, name string) (b *types.ClusterBackup, target model.RestoreTarget, err error) {
 	if c.Flags().Changed("time") {
-		if target, err = model.ParseRestoreTarget(c.Flag("time").Value.String(), time.Now()); err != nil {
-			cause := model.AsError(err)
-			return nil, target, withAction(usagef("--%s", cause.Message), cause.Action)
+		if target, err = restoreTarget(c); err != nil {
+			return nil, target, err
 		}
 		if own, _ := backupsOf(ctx, s, name); len(own) > 0 { // the id of a backup needs no project
 			b, err = chooseBackup(own, target)
@@ -152,6 +197,9 @@ func periodsOf(backups []types.ClusterBackup) (all []period) {
 func backupTimes(s *session) *cobra.Command {
 	c := clusters.objectCommand(s, "times", "List the times to which a cluster can be restored", func(ctx context.Context, _ *client.Client, args []string) error {
 		backups, err := backupsOf(ctx, s, args[0])
+		if err == nil && len(backups) == 0 {
+			backups, err = leftByDeletedProject(ctx, s, args[0])
+		}
 		if err == nil && len(backups) == 0 {
 			_, err = clusters.find(ctx, s, args[0])
 		}

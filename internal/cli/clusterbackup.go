@@ -1,12 +1,10 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -43,10 +41,11 @@ var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 			return model.Count(len(b.Replicas), "server")
 		}},
 	}),
-	optional: []column[types.ClusterBackup]{{"Increment of", func(b types.ClusterBackup) string { return b.BaseID }}},
-	list:     client.Backups.List,
-	get:      client.Backups.Get,
-	remove:   client.Backups.Delete,
+	optional:  []column[types.ClusterBackup]{{"Increment of", func(b types.ClusterBackup) string { return b.BaseID }}},
+	forPeople: []column[types.ClusterBackup]{{"Expires", expiryText}},
+	list:      client.Backups.List,
+	get:       client.Backups.Get,
+	remove:    client.Backups.Delete,
 }
 
 func clusterBackupCommand(s *session) *cobra.Command {
@@ -78,59 +77,28 @@ delete the cluster.`
 }
 
 func backupList(s *session) *cobra.Command {
-	c := clusters.objectCommand(s, "list", "List the backups of a project or a cluster", func(ctx context.Context, _ *client.Client, args []string) error {
-		found, err := clusterBackups.listAll(ctx, s)
+	var deleted bool
+	c := clusters.objectCommand(s, "list", "List the backups of a project or a cluster", func(ctx context.Context, api *client.Client, args []string) (err error) {
+		var found []types.ClusterBackup
+		table := clusterBackups
+		if deleted {
+			table.columns = deletedColumns
+			found, err = backupsOfDeleted(ctx, s, api)
+		} else {
+			found, err = clusterBackups.listAll(ctx, s)
+		}
 		if err != nil {
 			return err
 		}
+
 		if len(args) > 0 { // the cluster may have been deleted, so do not look it up
 			found = slices.DeleteFunc(found, func(b types.ClusterBackup) bool { return b.ClusterID != args[0] && b.ClusterName != args[0] })
 		}
-		return clusterBackups.printAll(s.out, found)
+		return table.printAll(s.out, found)
 	})
-	c.Use, c.Args, c.Example = "list [CLUSTER]", args(0, 1), "  pleiad cluster backup list demo"
-	return c
-}
-
-func backupSchedule(s *session) *cobra.Command {
-	var every time.Duration
-	var keep int
-	var on, off bool
-	c := clusters.objectCommand(s, "schedule", "Show or change when a cluster is backed up", nil)
-	c.Use, c.Example = "schedule CLUSTER", "  pleiad cluster backup schedule demo --every 6h --keep 28"
-	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
-		changed := c.Flags().Changed
-		switch {
-		case on && off:
-			return usagef("--on and --off exclude each other")
-		case changed("every") && (every <= 0 || every%time.Minute != 0):
-			return usagef("--every must be a positive number of whole minutes (was %s)", every)
-		case changed("keep") && keep < 1:
-			return usagef("--keep must be 1 or more (was %d)", keep)
-		}
-		found, err := clusters.find(ctx, s, args[0])
-		if err != nil {
-			return err
-		}
-		was := found.BackupSchedule
-		schedule := types.BackupSchedule{
-			Disabled: off || was.Disabled && !on, IntervalMinutes: int(cmp.Or(every, was.Interval()).Minutes()), Keep: cmp.Or(keep, was.Kept()),
-		}
-		if slices.ContainsFunc([]string{"every", "keep", "on", "off"}, changed) {
-			if _, err := api.Backups.SetSchedule(ctx, found.ID, schedule); err != nil {
-				return err
-			}
-		}
-		return printObject(s.out, []column[types.BackupSchedule]{
-			{"Enabled", func(b types.BackupSchedule) string { return strconv.FormatBool(!b.Disabled) }},
-			{"Every", func(b types.BackupSchedule) string { return b.Interval().String() }},
-			{"Keep", func(b types.BackupSchedule) string { return strconv.Itoa(b.Keep) }},
-		}, schedule)
-	})
-	f := c.Flags()
-	f.DurationVar(&every, "every", 0, "`DURATION` between backups, 5m to 168h")
-	f.IntVar(&keep, "keep", 0, "`NUMBER` of scheduled backups to keep, 1 to 200")
-	f.BoolVar(&off, "off", false, "take no scheduled backups, and do not rebuild a lost control plane automatically")
-	f.BoolVar(&on, "on", false, "undo --off")
+	c.Use, c.Args = "list [CLUSTER]", args(0, 1)
+	c.Example = "  pleiad cluster backup list demo\n  pleiad cluster backup list --deleted"
+	c.Flags().BoolVar(&deleted, "deleted", false, "list the backups of deleted clusters in all projects, also in deleted ones")
+	c.MarkFlagsMutuallyExclusive("deleted", "project")
 	return c
 }

@@ -75,14 +75,14 @@ func factsOf(ctx context.Context, api *client.Client, cl *types.Cluster) (f heal
 		}
 		f.Tasks = convert.To[[]model.Task](tasks)
 	}
-	image, err := api.Images.Get(ctx, cl.ImageID)
-	if errors.Is(err, types.ErrorOf(types.CodeImageNotFound)) {
-		return f, nil // a role on the cluster does not show its project's own images
+	k, err := kindOf(ctx, api, cl)
+	if errors.Is(err, types.ErrorOf(types.CodeInvalidImageState)) {
+		return f, nil // the cluster's other findings still count
 	} else if err != nil {
 		return f, err
 	}
 	backups, err := api.Backups.OfCluster(ctx, cl.ID)
-	f.Image, f.Backups = convert.To[*model.NodeImage](image.Node), convert.To[[]model.ClusterBackup](backups)
+	f.Kind, f.Backups = convert.To[model.ClusterKind](k), convert.To[[]model.ClusterBackup](backups)
 	return f, err
 }
 

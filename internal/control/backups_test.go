@@ -333,6 +333,10 @@ func TestClusterBackupSchedule(t *testing.T) {
 	awaitOnly(manual, taken[2], taken[3])
 
 	w.Done(w.s.Clusters.DeleteCluster(t.Context(), id))
+	controltest.Await(w.World, store.ClusterBackups, "the backups to note the deletion", func() bool {
+		all, _, err := store.ClusterBackups.List(w.Store, store.Query{})
+		return err == nil && !slices.ContainsFunc(all, func(b *model.ClusterBackup) bool { return b.ClusterDeletedTime == 0 })
+	})
 	w.Stop()
 	awaitOnly(manual, taken[2], taken[3])
 	w.Clock.Advance(31 * 24 * time.Hour)

@@ -12,6 +12,17 @@ import (
 	"github.com/pleiad/pleiad/internal/store/backup"
 )
 
+func TestBucketMustTakeParts(t *testing.T) {
+	w, s3 := newBackupWorld(t, 64), s3test.Start(t)
+	s3.RefuseParts()
+
+	_, err := w.s.Buckets.SetBackupStorage(t.Context(), s3.Spec)
+	checkRefusal(t, err, "backups need multipart uploads")
+	if left := s3.Keys(t, ""); len(left) > 0 {
+		t.Errorf("got the keys %q, want none", left)
+	}
+}
+
 func TestBackupsGoToABucket(t *testing.T) {
 	w, ctx := newLogWorld(t), t.Context()
 	s3, local := s3test.Start(t), w.backup(w.Done(w.backUp(w.cluster)))

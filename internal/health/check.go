@@ -15,8 +15,6 @@ const (
 	slowStep = 5 * time.Minute
 	// backupGrace covers the wait for a cluster's first backup, and the time that a backup takes.
 	backupGrace = 15 * time.Minute
-	// backupComponent is the program that a node image needs for backups.
-	backupComponent = "etcd-backup"
 	// notReady starts the message about a node.
 	notReady = "not Ready"
 )
@@ -32,8 +30,8 @@ type Facts struct {
 	Tasks []model.Task
 	// Backups may include those of other clusters.
 	Backups []model.ClusterBackup
-	// Image is nil if it is not known.
-	Image *model.NodeImage
+	// Kind describes the cluster's type as its image has it. It is empty if that is not known.
+	Kind model.ClusterKind
 }
 
 // Finding is one thing that is wrong with a cluster, or worth knowing.
@@ -205,7 +203,7 @@ func (f Facts) nodes() (all []Finding) {
 
 func (f Facts) backups() []Finding {
 	cl := f.Cluster
-	if f.Image == nil || f.Image.Components[backupComponent] == "" {
+	if !f.Kind.Has(model.FeatureBackups) {
 		return nil
 	}
 	if cl.BackupSchedule.Disabled {

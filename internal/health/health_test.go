@@ -61,7 +61,7 @@ func healthy() Facts {
 		},
 		Nodes:   []model.VM{{Meta: model.Meta{Name: "w0"}, State: model.VMStarted}},
 		Backups: []model.ClusterBackup{{Meta: model.Meta{CreatedTime: ago(time.Hour)}, ClusterID: "c", State: model.StateReady}},
-		Image:   &model.NodeImage{Components: map[string]string{backupComponent: "v1"}},
+		Kind:    model.ClusterKind{Features: []model.KindFeature{model.FeatureBackups}},
 	}
 }
 
@@ -129,7 +129,7 @@ func TestCheck(t *testing.T) {
 		"no backup yet":       {func(f *Facts) { f.Backups, f.Cluster.CreatedTime = nil, ago(time.Minute) }, ""},
 		"overdue backup":      {func(f *Facts) { f.Backups[0].CreatedTime = ago(3 * time.Hour) }, "problem Backups the newest backup is 3 hours old, but one is due every 60 minutes"},
 		"backups off":         {func(f *Facts) { f.Backups, f.Cluster.BackupSchedule.Disabled = nil, true }, "note Backups scheduled backups are off"},
-		"backups unsupported": {func(f *Facts) { f.Backups, f.Image.Components = nil, nil }, ""},
+		"backups unsupported": {func(f *Facts) { f.Backups, f.Kind.Features = nil, nil }, ""},
 		"node that conditions name": {func(f *Facts) {
 			f.Nodes[0].State = model.VMStopped
 			set(model.Condition{Type: "ControlPlaneReady", Status: False, Message: "w0 is silent", Action: "wait"})(f)

@@ -109,6 +109,8 @@ type Cluster struct {
 	// Reserved is the part of the project's quota that the cluster uses. It is returned
 	// when the cluster is deleted.
 	Reserved []QuotaLineItem `json:"reserved,omitempty"`
+	// FormerRetentionMinutes keeps a new schedule from shortening the change log; see LogRetention.
+	FormerRetentionMinutes int `json:"formerRetentionMinutes,omitempty" doc:"Retention of the change log before the last change of the schedule. Unless the schedule sets one, it is at least that long."`
 	// BackupSchedule applies if the cluster's type and image support backups.
 	BackupSchedule BackupSchedule   `json:"backupSchedule,omitzero"`
 	Backup         *RunningBackup   `json:"runningBackup,omitempty" client:"-"`

@@ -19,8 +19,11 @@ const ConditionBackedUp = "BackedUp"
 // ConditionChangesSaved says whether a cluster's change log keeps up, so that it can be restored to a recent time.
 const ConditionChangesSaved = "ChangesSaved"
 
+// KeptAfterDeletion is how long the scheduled backups and the change logs of a cluster outlive it.
+const KeptAfterDeletion = 30 * 24 * time.Hour
+
 // ClusterBackup is a copy of a cluster's state, without the contents of its volumes. It belongs
-// to the project, and outlives the cluster.
+// to the project and outlives the cluster. If the project is deleted too, it belongs to the tenant.
 type ClusterBackup struct {
 	Meta
 	State       State       `json:"state" doc:"CREATING or READY. A backup that fails is deleted."`
@@ -50,6 +53,15 @@ type ClusterBackup struct {
 	LogID            string `json:"logId,omitempty" doc:"Change log that continues the backup."`
 	LogOffset        int64  `json:"logOffset,omitempty" client:"-" doc:"Bytes that the change log had received when the backup began."`
 	RecoverableUntil int64  `json:"recoverableUntil,omitempty" doc:"The cluster can be restored to any time from receivedTime to this one, where the change log ends or the next backup takes over."`
+
+	ClusterDeletedTime int64  `json:"clusterDeletedTime,omitempty" doc:"Set once its cluster is deleted. A scheduled backup expires 30 days later."`
+	TenantID           string `json:"tenantId,omitempty" doc:"Set once its cluster is deleted."`
+	ProjectName        string `json:"projectName,omitempty" doc:"Set once its cluster is deleted."`
+}
+
+// OutliveCluster records that the backup's cluster is deleted, and what must be known once its project is too.
+func (b *ClusterBackup) OutliveCluster(p *Project, now int64) {
+	b.ClusterDeletedTime, b.TenantID, b.ProjectName = now, p.TenantID, p.Name
 }
 
 // FileName returns a name for the backup's file.
@@ -72,6 +84,26 @@ type BackupSchedule struct {
 	Disabled        bool `json:"disabled,omitempty" doc:"Take no scheduled backups, and do not rebuild a lost control plane automatically."`
 	IntervalMinutes int  `json:"intervalMinutes,omitempty" doc:"Time between backups, 5 to 10080. Default: 60."`
 	Keep            int  `json:"keep,omitempty" doc:"Number of scheduled backups to keep, 1 to 200. Default: 24."`
+
+	RetentionMinutes int `json:"retentionMinutes,omitempty" doc:"How long the change log is kept, 5 to 2016000. Default: keep times the interval, but never shorter than it was."`
+}
+
+// maxRetentionMinutes is as long as the most backups at the longest interval reach.
+const maxRetentionMinutes = 200 * 10080
+
+// LogRetention returns how far back the cluster's change log reaches, if it has one.
+func (c *Cluster) LogRetention() time.Duration {
+	s := c.BackupSchedule
+	if s.RetentionMinutes != 0 {
+		return time.Duration(s.RetentionMinutes) * time.Minute
+	}
+	return max(time.Duration(s.Kept())*s.Interval(), time.Duration(c.FormerRetentionMinutes)*time.Minute)
+}
+
+// Reschedule replaces the schedule. Only one with a retention can shorten the change log.
+func (c *Cluster) Reschedule(s BackupSchedule) {
+	c.FormerRetentionMinutes = int(c.LogRetention().Minutes())
+	c.BackupSchedule = s
 }
 
 // Interval returns the time between backups.
@@ -89,6 +121,9 @@ func (s BackupSchedule) Validate() error {
 	}
 	if s.Keep < 0 || s.Keep > 200 {
 		return Errorf(CodeInvalidEntity, "keep must be 1 to 200 (was %d)", s.Keep)
+	}
+	if m := s.RetentionMinutes; m != 0 && (m < 5 || m > maxRetentionMinutes) {
+		return Errorf(CodeInvalidEntity, "retentionMinutes must be 5 to %d, which is 200 weeks (was %d)", maxRetentionMinutes, m)
 	}
 	return nil
 }

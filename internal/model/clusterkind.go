@@ -27,7 +27,7 @@ type ClusterKind struct {
 	OwnSettings  []string         `json:"ownSettings,omitempty" doc:"Names of the settings that a copy of a cluster does not inherit."`
 	Actions      []ClusterAction  `json:"actions,omitempty"`
 	LoginRoles   []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
-	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,serviceCidr,sharedService,workloads"`
+	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,serviceCidr,sharedService,workloads"`
 	Example      string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
 }
 
@@ -41,6 +41,7 @@ const (
 	FeatureAutoscaling       KindFeature = "autoscaling"
 	FeatureBackups           KindFeature = "backups"
 	FeatureCertificates      KindFeature = "certificates" // users connect with client certificates
+	FeatureChangeLog         KindFeature = "changeLog"    // it can be restored to a point in time
 	FeatureConverged         KindFeature = "converged"    // the control plane can run workloads, or not
 	FeatureHardening         KindFeature = "hardening"
 	FeatureKubeconfig        KindFeature = "kubeconfig"

@@ -72,7 +72,7 @@ func kindBriefly(name string) func(*testing.T, *box) {
 // testPostgreSQL writes to a database, reads its logs, backs it up, and restores it in place and into a new cluster.
 func testPostgreSQL(t *testing.T, b *box) {
 	k := newKindTrial(t, b, "../../kinds/postgresql")
-	k.run(t, []kindStage{{"create", k.create}, {"logs", k.lookInto}, {"restore", k.restore}, {"delete", k.delete}})
+	k.run(t, []kindStage{{"create", k.create}, {"logs", k.lookInto}, {"slots", database{k}.leaveNoSlot}, {"restore", k.restore}, {"delete", k.delete}})
 }
 
 // firewall sends packets to a port of the control plane that the kind does not list.
@@ -109,9 +109,14 @@ type kindTrial struct {
 
 func newKindTrial(t *testing.T, b *box, folder string) *kindTrial {
 	t.Helper()
+	return newKindTrialOf(t, b, folder, filepath.Join(*kindImages, filepath.Base(folder)+".tar"))
+}
+
+func newKindTrialOf(t *testing.T, b *box, folder, image string) *kindTrial {
+	t.Helper()
 	k := &kindTrial{b: b, kind: must(kinds.Load(os.DirFS(folder))).Describe(), flavor: "small", counts: map[string]int{}}
 	k.name = fmt.Sprintf("try-%s", strings.ToLower(strings.ReplaceAll(string(k.kind.Type), "_", "-")))
-	k.image = filepath.Join(*kindImages, filepath.Base(folder)+".tar")
+	k.image = image
 	if options, err := os.ReadFile(filepath.Join(folder, "test", "options")); err == nil {
 		k.options = strings.Fields(string(options))
 	}

@@ -23,12 +23,9 @@ const calmPeriod = 2 * time.Minute
 
 // TestServerUpgrade replaces the last release's server under a Kubernetes cluster and a swarm that run workloads.
 func TestServerUpgrade(t *testing.T) {
-	cache := os.Getenv("PLEIAD_IMAGE_CACHE")
-	if cache == "" {
-		t.Skip("builds the last release, which takes minutes: run it with `make test-server-upgrade`")
-	}
+	old := buildRelease(t, lastRelease)
 	today := env(t, "PLEIAD")
-	b := newReleasedBox(t, cache)
+	b := old.newBox(t)
 	ca := newCompanyCA(t, "company").file
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small", "--trust-bundle", ca)
 	swarm := startReleasedSwarm(t, b, ca)
@@ -99,28 +96,46 @@ func startReleasedSwarm(t *testing.T, b *box, ca string) *docker {
 	return d
 }
 
-// newReleasedBox starts the devbox of the last release, with that release's node images.
-func newReleasedBox(t *testing.T, cache string) *box {
+// release is the program of an earlier release, and the directory for its node images.
+type release struct{ program, dir, cache string }
+
+// buildRelease builds a commit from the history, unless PLEIAD_RELEASES/COMMIT has its program.
+func buildRelease(t *testing.T, commit string) release {
 	t.Helper()
-	program, dir := os.Getenv("PLEIAD_RELEASED"), t.TempDir()
-	if program == "" {
-		program = filepath.Join(dir, "pleiad")
+	r := release{dir: t.TempDir(), cache: os.Getenv("PLEIAD_IMAGE_CACHE")}
+	if r.cache == "" {
+		t.Skip("builds an earlier release, which takes minutes: run it with `make test-server-upgrade`")
+	}
+	if kept := os.Getenv("PLEIAD_RELEASES"); kept != "" {
+		r.dir = filepath.Join(kept, commit)
+	}
+
+	r.program = filepath.Join(r.dir, "pleiad")
+	if _, err := os.Stat(r.program); err != nil {
 		source := t.TempDir()
-		runIn(t, "../..", "git", "archive", "--output", filepath.Join(source, "source.tar"), lastRelease)
+		runIn(t, "../..", "git", "archive", "--output", filepath.Join(source, "source.tar"), commit)
 		runIn(t, source, "tar", "-xf", "source.tar")
-		runIn(t, source, "go", "build", "-buildvcs=false", "-o", program, "./cmd/pleiad")
+		runIn(t, source, "go", "build", "-buildvcs=false", "-o", r.program, "./cmd/pleiad")
 	}
-	image := func(kind, given string) string {
-		if given != "" {
-			return given
-		}
-		file := filepath.Join(dir, kind+".tar")
-		(&box{dir: dir, pleiad: program}).run(t, 40*time.Minute, "image", "build", kind, "--file", file, "--cache-dir", cache)
-		return file
+	return r
+}
+
+// image returns the release's node image of a kind, which it builds if necessary.
+func (r release) image(t *testing.T, kind string) string {
+	t.Helper()
+	file := filepath.Join(r.dir, kind+".tar")
+	if _, err := os.Stat(file); err != nil {
+		(&box{dir: r.dir, pleiad: r.program}).run(t, 40*time.Minute, "image", "build", kind, "--file", file, "--cache-dir", r.cache)
 	}
-	t.Setenv("PLEIAD", program)
-	t.Setenv("PLEIAD_NODE_IMAGE", image("kubernetes", os.Getenv("PLEIAD_RELEASED_IMAGE")))
-	t.Setenv("PLEIAD_SWARM_IMAGE", image("swarm", os.Getenv("PLEIAD_RELEASED_SWARM_IMAGE")))
+	return file
+}
+
+// newBox starts the release's devbox, with its node images.
+func (r release) newBox(t *testing.T) *box {
+	t.Helper()
+	t.Setenv("PLEIAD", r.program)
+	t.Setenv("PLEIAD_NODE_IMAGE", r.image(t, "kubernetes"))
+	t.Setenv("PLEIAD_SWARM_IMAGE", r.image(t, "swarm"))
 	// Not every release's devbox keeps LXD from downloading a list of instance types.
 	t.Setenv("HTTPS_PROXY", "http://127.0.0.1:0")
 	t.Setenv("NO_PROXY", "100.64.0.0/10")

@@ -12,7 +12,7 @@ var extras = []string{
 	"AddOnPending", "ClientDir", "FlavorVM", "MachineDriver", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
 
 	"BackupSchedule.Interval", "BackupSchedule.Kept",
-	"Cluster.AddOn", "Cluster.NodeDiskGB", "Cluster.Pool",
+	"Cluster.AddOn", "Cluster.LogRetention", "Cluster.NodeDiskGB", "Cluster.Pool",
 	"ClusterBackup.FileName",
 	"ClusterKind.Has", "ClusterKind.Role", "ClusterKind.RoleIn", "ClusterKind.Setting", "ClusterKind.firstRole",
 	"ClusterTypeOf",

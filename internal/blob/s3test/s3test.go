@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -37,6 +38,7 @@ type Server struct {
 	// Spec gives access to the bucket.
 	Spec   model.BackupStorageSpec
 	client *minio.Client
+	front  *strict
 }
 
 // Start returns a server that takes files. It stops with the test.
@@ -62,7 +64,14 @@ func Start(t testing.TB) *Server {
 
 	client, err := minio.New(address, &minio.Options{Creds: credentials.NewStaticV4(accessKey, secretKey, ""), MaxRetries: 1})
 	must(t, err)
-	s := &Server{model.BackupStorageSpec{URL: "http://" + address + "/" + bucket, AccessKey: accessKey, SecretKey: secretKey}, client}
+	s := &Server{client: client, front: newStrict(address)}
+	listener := httptest.NewServer(s.front)
+	t.Cleanup(func() {
+		listener.CloseClientConnections()
+		listener.Close()
+	})
+	s.Spec = model.BackupStorageSpec{URL: listener.URL + "/" + bucket, AccessKey: accessKey, SecretKey: secretKey}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	for err := s.try(ctx); err != nil; err = s.try(ctx) {
@@ -73,6 +82,9 @@ func Start(t testing.TB) *Server {
 	}
 	return s
 }
+
+// RefuseParts makes all later uploads in parts fail at their end.
+func (s *Server) RefuseParts() { s.front.refusesParts.Store(true) }
 
 func (s *Server) try(ctx context.Context) error {
 	_ = s.client.MakeBucket(ctx, bucket, minio.MakeBucketOptions{}) // it may exist

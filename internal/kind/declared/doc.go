@@ -10,9 +10,11 @@
 //   - A secret reaches a node only in a file or on standard input.
 //   - A user's setting is never parsed as a template or as shell code.
 //   - A node follows the definition in its own image, so an upgrade changes nothing on the old nodes.
+//     Only a Mend corrects it, and only if it is exactly the one that the Mend names.
 //
 // Agents repeat a step whose content changes. So a change to the steps that this package writes
-// affects running clusters; TestReleasedClustersAreLeftAlone guards those of Swarm.
+// affects running clusters; TestReleasedClustersAreLeftAlone guards those of Swarm, and
+// TestReleasedDatabasesAreLeftAlone those of PostgreSQL and Valkey.
 //
 // The package is pure. A Kind and a Library are safe for concurrent use.
 package declared

@@ -31,6 +31,7 @@ type Kind struct {
 	lifetime time.Duration
 	// library has the kinds of other images. If it is nil, all nodes follow this kind.
 	library *Library
+	mend    nodeMend
 }
 
 var _ interface {
@@ -66,7 +67,7 @@ func (k *Kind) Describe() model.ClusterKind {
 	for feature, has := range map[model.KindFeature]bool{
 		model.FeatureBackups: k.control().Backup != nil, model.FeatureCertificates: s.Access.Credential == credentialCertificate,
 		model.FeatureConverged: s.Converged, model.FeaturePodCIDR: s.Overlay != nil, model.FeatureRegistryPasswords: s.Egress.AuthFile != "",
-		model.FeatureMetrics: s.firstRole(func(r *role) bool { return r.Metrics != nil }) != nil,
+		model.FeatureChangeLog: s.Backups.Log, model.FeatureMetrics: s.firstRole(func(r *role) bool { return r.Metrics != nil }) != nil,
 	} {
 		if has {
 			d.Features = append(d.Features, feature)

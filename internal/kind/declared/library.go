@@ -14,6 +14,9 @@ const maxLoaded = 256
 
 // Library loads the definitions in node images, and keeps the results. The zero value is ready to use.
 type Library struct {
+	// Mends correct the definitions that they name. They must not change after the first use.
+	Mends []Mend
+
 	mu     sync.Mutex
 	loaded []loaded
 }
@@ -40,7 +43,7 @@ func (l *Library) load(definition map[string]string) (*Kind, error) {
 	if i := slices.IndexFunc(l.loaded, func(e loaded) bool { return maps.Equal(e.definition, definition) }); i >= 0 {
 		return l.loaded[i].kind, nil
 	}
-	k, err := load(definition, originOf(definition))
+	k, err := l.mendOf(definition).load(definition)
 	if err != nil {
 		return nil, err
 	}
@@ -50,6 +53,15 @@ func (l *Library) load(definition map[string]string) (*Kind, error) {
 	}
 	l.loaded = append(l.loaded, loaded{definition, k})
 	return k, nil
+}
+
+// mendOf returns the zero Mend, which corrects nothing, if a definition has none.
+func (l *Library) mendOf(definition map[string]string) Mend {
+	digest := Digest(definition)
+	if i := slices.IndexFunc(l.Mends, func(m Mend) bool { return m.Digest == digest }); i >= 0 {
+		return l.Mends[i]
+	}
+	return Mend{}
 }
 
 // kindOf returns the kind in another image of the same type, or k if that image carries none.

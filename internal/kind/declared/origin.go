@@ -19,11 +19,18 @@ const (
 	fromUnstampedImage
 )
 
-// stampFile is an entry of a definition that no folder can have.
-const stampFile = "reader"
+// These are entries of a definition that no folder can have.
+const (
+	stampFile = "reader"
+	filesFile = "files"
+)
 
 // Stamp marks a definition for an image, so that servers give it the meaning that Load does.
 func Stamp(definition map[string]string) { definition[stampFile] = "2" }
+
+// StampFiles adds the digest of a folder's other files to its definition. A Mend then does not apply to a
+// folder in which only those were changed.
+func StampFiles(definition, files map[string]string) { definition[filesFile] = Digest(files) }
 
 func originOf(definition map[string]string) origin {
 	if definition[stampFile] == "" {

@@ -41,7 +41,9 @@ func (c *cluster) setPlans() []model.Condition {
 	p.resetDamaged()
 	p.Mend(p.remedy)
 	p.appendBackup()
-	return append(conditions, sendMetrics(c)...)
+	conditions = append(conditions, sendMetrics(c)...)
+	appendMend(c)
+	return conditions
 }
 
 func (p *planner) plan(n *node) {
@@ -74,7 +76,7 @@ func (p *planner) plan(n *node) {
 func (p *planner) ownSteps(n *node, r *role, in scope) []plan.Step {
 	u := p.updates[n]
 	apply, confirm := p.rollout.steps(n, in)
-	steps := slices.Concat(mountSteps(n, r), growSteps(n, r), u.files, r.guardSteps(in))
+	steps := slices.Concat(r.kind.mend.fileSteps(), mountSteps(n, r), growSteps(n, r), u.files, r.guardSteps(in))
 	if r.Prepare != nil {
 		steps = append(steps, r.Prepare.step(in, stepPrepare, "Prepare the node"))
 	}

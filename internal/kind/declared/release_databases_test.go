@@ -1,11 +1,14 @@
 package declared_test
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
+	"github.com/pleiad/pleiad/internal/kind/simulation"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/kinds"
@@ -16,10 +19,15 @@ type database struct {
 	folder string
 	// changed are settings that differ from the defaults.
 	changed map[string]string
+	// mended has the steps that a mend adds or changes, each with the reason why it disturbs nothing.
+	mended map[string]string
 }
 
 var databases = []database{
-	{folder: "postgresql", changed: map[string]string{"maxConnections": "200", "workMemMb": "8"}},
+	{folder: "postgresql", changed: map[string]string{"maxConnections": "200", "workMemMb": "8"}, mended: map[string]string{
+		"mend": "it drops only idle replication slots that backups have left behind",
+		"save": "a running backup keeps its step, and later ones drop their slot",
+	}},
 	{folder: "valkey", changed: map[string]string{"evictionPolicy": "allkeys-lru"}},
 }
 
@@ -31,7 +39,8 @@ func (d database) releases(t *testing.T) kindtest.Releases {
 	}
 
 	return kindtest.Releases{
-		Kind: k, Folder: d.folder, Library: new(declared.Library),
+		Kind: k, Folder: d.folder, Library: &declared.Library{Mends: kinds.Mends()},
+		NewSteps: d.mended, RepeatedSteps: d.mended,
 		Observe: func(*kind.View, *kind.Node, plan.Observation) string { return "" },
 	}
 }
@@ -40,6 +49,57 @@ func TestReleasedDatabasesAreLeftAlone(t *testing.T) {
 	for _, d := range databases {
 		t.Run(d.folder, func(t *testing.T) { d.releases(t).Check(t, kindtest.ReleasesDir) })
 	}
+}
+
+// A cluster at rest has only some of its steps, so this compares those of a whole life.
+func TestMendsChangeOnlyDeclaredSteps(t *testing.T) {
+	unused := map[string]bool{}
+	for _, m := range kinds.Mends() {
+		unused[m.Digest] = true
+	}
+
+	for _, d := range databases {
+		r, differing := d.releases(t), map[string]bool{}
+		for release, image := range r.Images(t, kindtest.ReleasesDir) {
+			digest := declared.Digest(image.Definition)
+			t.Logf("%s of %s has the digest %s", d.folder, release, digest)
+			delete(unused, digest)
+
+			was, is := stepsOfALife(t, new(declared.Library), image), stepsOfALife(t, r.Library, image)
+			for step := range is {
+				if !was[step] {
+					differing[step.id] = true
+				}
+			}
+		}
+		if got, want := slices.Sorted(maps.Keys(differing)), slices.Sorted(maps.Keys(d.mended)); !slices.Equal(got, want) {
+			t.Errorf("%s: got the mended steps %q, want the declared %q", d.folder, got, want)
+		}
+	}
+
+	for digest := range unused {
+		t.Errorf("got a mend for the digest %s, which no recorded image has", digest)
+	}
+}
+
+type stepVersion struct{ id, hash string }
+
+func stepsOfALife(t *testing.T, library kind.Library, image *model.NodeImage) map[stepVersion]bool {
+	t.Helper()
+	k, err := library.Of(image)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	steps := map[stepVersion]bool{}
+	rehearsal := simulation.Rehearsal{Kind: k, StartsOver: k.(*declared.Kind).StartsOver,
+		Watch: func(_ string, s plan.Step) { steps[stepVersion{s.ID, s.Hash()}] = true }}
+	for stage, err := range rehearsal.Stages() {
+		if err != nil {
+			t.Fatalf("stage %q: %v", stage.Name, err)
+		}
+	}
+	return steps
 }
 
 func TestRecordReleaseOfDatabases(t *testing.T) {

@@ -43,8 +43,8 @@ type Releases struct {
 	// Observe returns the output of an observation in a healthy cluster.
 	Observe func(v *kind.View, n *kind.Node, o plan.Observation) string
 	// NewSteps has the ids of the steps that running nodes may get, each with the reason why it
-	// disturbs nothing.
-	NewSteps map[string]string
+	// disturbs nothing. RepeatedSteps has those that they may run again.
+	NewSteps, RepeatedSteps map[string]string
 }
 
 // Check lets the kind take over each recorded cluster in dir. It fails if a node would repeat a step,
@@ -59,6 +59,17 @@ func (r Releases) Check(t *testing.T, dir string) {
 			}
 		})
 	}
+}
+
+// Images returns the images of the clusters that are recorded in dir, by release.
+func (r Releases) Images(t *testing.T, dir string) map[string]*model.NodeImage {
+	t.Helper()
+	images := map[string]*model.NodeImage{}
+	for _, file := range r.recordings(t, dir) {
+		release, _, _ := strings.Cut(strings.TrimPrefix(file, dir+"/"), "/")
+		images[release] = readRecording(t, file).Image
+	}
+	return images
 }
 
 // kindOf returns the kind that the clusters with an image follow.
@@ -83,6 +94,7 @@ func (r Releases) takeOver(t *testing.T, rec recording) []string {
 		r.Prepare(w)
 	}
 	a := newAudit(rec, r.NewSteps)
+	a.repeatedSteps = r.RepeatedSteps
 	for _, wait := range []time.Duration{time.Second, time.Hour} {
 		w.View.Now += wait.Milliseconds()
 		if err := r.settle(w, a.inspect); err != nil {

@@ -15,8 +15,8 @@ import (
 
 // audit collects the decisions that would disturb a running cluster.
 type audit struct {
-	agent    agentAbilities
-	newSteps map[string]string
+	agent                   agentAbilities
+	newSteps, repeatedSteps map[string]string
 	// done has the steps that each node has run or was told to, by node name and step id.
 	done map[string]map[string]plan.Step
 	// dropped has the steps that left a plan. The agent forgets that it ran them.
@@ -80,7 +80,7 @@ func (a *audit) inspectPlan(node string, p plan.Plan) {
 			a.note("node %s repeats step %s, which left its plan and came back", node, s.ID)
 		case !ran && a.newSteps[s.ID] == "":
 			a.note("node %s gets the new step %s (%s)", node, s.ID, s.Title)
-		case ran && old.Hash() != s.Hash():
+		case ran && old.Hash() != s.Hash() && a.repeatedSteps[s.ID] == "":
 			a.note("node %s repeats step %s:%s", node, s.ID, differences(old, s))
 		}
 	}

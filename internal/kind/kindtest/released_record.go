@@ -45,7 +45,7 @@ func (r Releases) Record(t *testing.T, imageFile string, build func(*Recorder)) 
 	}
 
 	build(rec)
-	r.NewSteps = nil
+	r.NewSteps, r.RepeatedSteps = nil, nil
 	r.Check(t, root)
 	if imageFile != "" && !t.Failed() {
 		if err := os.CopyFS(ReleasesDir, os.DirFS(root)); err != nil {

@@ -5,9 +5,8 @@
 set -eo pipefail
 # shellcheck source=kinds/postgresql/files/usr/local/lib/postgresql.sh
 . /usr/local/lib/postgresql.sh
-work=/data/backup manifests=/var/lib/pleiad/manifests slot=backup_$RANDOM
-PGPASSWORD=$(cat /etc/patroni/replicator)
-export PGPASSWORD PGHOST=$PLEIAD_ENDPOINT PGUSER=replicator PGSSLMODE=verify-full PGSSLROOTCERT=/etc/patroni/tls/ca.pem PGCONNECT_TIMEOUT=10
+. scripts/slots.sh
+work=/data/backup manifests=/var/lib/pleiad/manifests
 
 await_log() {
   until compgen -G "$1" >/dev/null; do
@@ -41,14 +40,15 @@ write_log() {
   find pg_wal -name '*.history' | tar --create --files-from -
 }
 
-trap 'kill $receiver 2>/dev/null || true; wait; rm -rf $work' EXIT
+trap 'kill $receiver 2>/dev/null || true; wait; rm -rf $work; drop_backup_slot || true' EXIT
 umask 077
 rm -rf $work
 mkdir -p $work/pg_wal $manifests
 cd $work
-# Patroni drops the slot as soon as it is idle.
-$bin/pg_receivewal --no-password --slot $slot --create-slot
-$bin/pg_receivewal --no-password --slot $slot --no-loop --status-interval 1 --compress lz4 --directory pg_wal >&2 &
+drop_leaked_slots
+drop_backup_slot # a killed backup leaves it
+$bin/pg_receivewal --no-password --slot $backup_slot --create-slot
+$bin/pg_receivewal --no-password --slot $backup_slot --no-loop --status-interval 1 --compress lz4 --directory pg_wal >&2 &
 receiver=$!
 await_log 'pg_wal/*.partial'
 

@@ -1,9 +1,10 @@
 import { Archive, ArchiveRestore, Download } from "lucide-preact";
+import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../api/client";
 import { can } from "../api/collection";
 import { has, kindOf } from "../api/kinds";
-import { backups, backupsOf, clusters, type Backup, type Cluster } from "../api/store";
-import { bytes } from "../format";
+import { backups, backupsOf, clusters, projects, type Backup, type Cluster } from "../api/store";
+import { bytes, dateTime } from "../format";
 import { sortBy } from "../lists";
 import {
   commonFacts,
@@ -87,6 +88,11 @@ function backupActions(backup: Backup): Action[] {
   ];
 }
 
+const keptAfterDeletion = 30 * 24 * 60 * 60 * 1000;
+
+const expiryOf = ({ scheduled, clusterDeletedTime }: Backup) =>
+  scheduled && clusterDeletedTime ? dateTime(clusterDeletedTime + keptAfterDeletion) : undefined;
+
 function BackupPage({ of: backup }: { of: Backup }) {
   const clusterGone = clusters.synced && !clusters.get(backup.clusterId);
   const summary = can("use", backup) ? clusterGone && t.backup.clusterGone : t.backup.ownersOnly;
@@ -101,6 +107,8 @@ function BackupPage({ of: backup }: { of: Backup }) {
       <Facts
         facts={[
           ...factsFrom([projectColumn, ...columns], backup),
+          [t.backup.deletedProject, !projects.get(backup.projectId) && backup.projectName],
+          [t.backup.expires, expiryOf(backup)],
           [t.field.version, software(backup)],
           [t.backup.base, backup.baseId && linkTo(backups, backup.baseId)],
           [t.backup.storedOn, backup.bucketId ? t.backup.inBucket : t.backup.onServers],
@@ -115,12 +123,21 @@ export const supportsBackups = (cluster: Cluster) => has("backups", kindOf(clust
 
 const scheduleOf = (cluster: Cluster) => ({ intervalMinutes: 60, keep: 24, ...cluster.backupSchedule });
 
+const hasChangeLog = (cluster: Cluster) => has("changeLog", kindOf(cluster));
+
+/** retentionOf returns for how many minutes the change log of a cluster is kept. */
+function retentionOf(cluster: Cluster): number {
+  const { intervalMinutes, keep, retentionMinutes } = scheduleOf(cluster);
+  return retentionMinutes ?? Math.max(keep * intervalMinutes, cluster.formerRetentionMinutes ?? 0);
+}
+
 export function ClusterBackups({ cluster }: { cluster: Cluster }) {
   const { disabled, intervalMinutes, keep } = scheduleOf(cluster);
   return (
     <>
       <div class="toolbar">
-        <p class="muted">{disabled ? t.backup.unscheduled : t.backup.schedule(intervalMinutes, keep)}</p>
+        <p class="muted">{disabled ? t.backup.unscheduled : t.backup.schedule(intervalMinutes, keep)}
+{!disabled && hasChangeLog(cluster) && ` ${t.backup.retained(retentionOf(cluster))}`}</p>
         <Actions
           actions={[
             {
@@ -149,7 +166,8 @@ export function ClusterBackups({ cluster }: { cluster: Cluster }) {
 }
 
 function Schedule({ cluster }: { cluster: Cluster }) {
-  const { disabled, intervalMinutes, keep } = scheduleOf(cluster);
+  const { disabled, intervalMinutes, keep, retentionMinutes } = scheduleOf(cluster);
+  const [shortens, setShortens] = useState(false);
   const send = (values: Values) =>
     api.PUT("/v1/clusters/{id}/backup_schedule", {
       ...on(cluster),
@@ -157,15 +175,33 @@ function Schedule({ cluster }: { cluster: Cluster }) {
         disabled: !values("enabled"),
         intervalMinutes: Number(values("interval")),
         keep: Number(values("keep")),
+        retentionMinutes: Number(values("retention")) || undefined,
       },
     });
   return (
-    <FormDialog title={t.backup.changeSchedule} verb={t.save} send={send}>
+    <FormDialog
+      title={t.backup.changeSchedule}
+      verb={t.save}
+      destroys={shortens ? cluster.name : undefined}
+      send={send}
+    >
       <Checkbox label={t.backup.enabled} name="enabled" defaultChecked={!disabled} />
       <div class="columns">
         <NumberInput label={t.backup.interval} name="interval" min={5} initial={intervalMinutes} />
         <NumberInput label={t.backup.keep} name="keep" min={1} initial={keep} />
       </div>
+      {hasChangeLog(cluster) && (
+        <NumberInput
+          label={t.backup.retention}
+          hint={shortens ? t.backup.shorterRetention : t.backup.retentionHint}
+          name="retention"
+          min={5}
+          required={false}
+          initial={retentionMinutes}
+          placeholder={String(retentionOf(cluster))}
+          onValue={(minutes) => setShortens(minutes !== "" && Number(minutes) < retentionOf(cluster))}
+        />
+      )}
     </FormDialog>
   );
 }

@@ -2,7 +2,7 @@ import { History } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { api, on } from "../api/client";
 import { can } from "../api/collection";
-import { backupsOf, clusters, projects, type Backup } from "../api/store";
+import { backupsOf, clusters, projects, tenants, type Backup } from "../api/store";
 import { dateTime } from "../format";
 import { sortBy } from "../lists";
 import { navigate } from "../router";
@@ -14,11 +14,19 @@ import { createClusterAction } from "./clusters/Create";
 
 export const canRestore = (backup: Backup) => can("grant", clusters.get(backup.clusterId));
 
+/** projectFor returns the backup's project. If that is deleted, it returns another that can use the backup. */
+function projectFor({ projectId, tenantId }: Backup) {
+  const hasTenant = !!tenants.get(tenantId);
+  const others = projects.all.filter((project) => project.tenantId && (!hasTenant || project.tenantId === tenantId));
+  return projects.get(projectId) ?? others.find((project) => can("create", project));
+}
+
 export function copyAction(backup: Backup, time?: string): Action {
+  const project = projectFor(backup);
   return {
-    ...createClusterAction(`?project=${backup.projectId}&backup=${backup.id}${time ? `&time=${time}` : ""}`),
+    ...createClusterAction(`?project=${project?.id}&backup=${backup.id}${time ? `&time=${time}` : ""}`),
     label: t.backup.copy,
-    when: backup.state === "READY" && can("use", backup) && can("create", projects.get(backup.projectId)),
+    when: backup.state === "READY" && can("use", backup) && can("create", project),
   };
 }
 

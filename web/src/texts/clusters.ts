@@ -190,6 +190,13 @@ export const clusterTexts = {
     enabled: "Take scheduled backups",
     interval: "Minutes between backups",
     keep: "Backups to keep",
+    retention: "Minutes of changes to keep",
+    retentionHint: "How far back you can go in time. If this is empty, a schedule can only lengthen it.",
+    shorterRetention: "This is shorter than now. You will no longer be able to go back to earlier times.",
+    retained: (minutes: number) =>
+      `It keeps all changes for ${minutes % 60 ? `${minutes} minutes` : minutes === 60 ? "an hour" : `${minutes / 60} hours`}.`,
+    deletedProject: "Deleted project",
+    expires: "Expires",
     restore: "Restore",
     restoreTitle: (name: string) => `Restore ${name}`,
     restoreHelp: (time: string) =>

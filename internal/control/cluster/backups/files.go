@@ -71,12 +71,16 @@ func (f *Files) file(b *model.ClusterBackup) (blob.Encrypted, error) {
 	return file, err
 }
 
-// write stores r up to its end.
-func (f *Files) write(ctx context.Context, b *model.ClusterBackup, r io.Reader) error {
+// write stores r up to its end, which comes after at most so many bytes.
+func (f *Files) write(ctx context.Context, b *model.ClusterBackup, most int64, r io.Reader) error {
 	file, err := f.file(b)
 	if err != nil {
 		return err
 	}
+	if bucket, ok := file.In.(*blob.Bucket); ok {
+		file.In = bucket.ForFilesOf(most)
+	}
+
 	if _, busy := f.writing.LoadOrStore(b.ID, true); busy {
 		return model.Errorf(model.CodeConcurrentTask, "the server is already receiving backup %s", b.ID)
 	}
@@ -159,7 +163,7 @@ func (f *Files) fetch(ctx context.Context, b *model.ClusterBackup, replica strin
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.write(ctx, b, exactly(b.Size, body)), body.Close())
+	return errors.Join(f.write(ctx, b, b.Size, exactly(b.Size, body)), body.Close())
 }
 
 // run fetches missing files and deletes those of deleted backups until ctx ends. Every replica

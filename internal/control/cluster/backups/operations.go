@@ -137,25 +137,6 @@ func (s *Service) DiscardBackup(ctx context.Context, id string) (*model.Task, er
 	})
 }
 
-// SetBackupSchedule replaces a cluster's schedule.
-func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, schedule model.BackupSchedule) (*model.Task, error) {
-	if err := schedule.Validate(); err != nil {
-		return nil, err
-	}
-	task := s.CompletedTask("SET_BACKUP_SCHEDULE", model.Entity{ID: clusterID, Kind: "cluster"})
-	return task, s.Update(ctx, func(tx *store.Tx) error {
-		cl, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)
-		if err != nil {
-			return err
-		}
-		if _, _, err := s.restorer(cl); err != nil {
-			return err
-		}
-		cl.BackupSchedule = schedule
-		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
-	})
-}
-
 // restorer returns a cluster's kind and image. The error is Unsupported if either has no backups.
 func (c *Core) restorer(cl *model.Cluster) (kind.Restorer, *model.NodeImage, error) {
 	own, err := c.Clusters.KindOf(cl)

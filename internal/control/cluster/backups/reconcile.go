@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
-	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -25,8 +24,6 @@ const (
 	overdueAfter = 5 * time.Minute
 	// reasonOverdue is the reason of BackedUp then.
 	reasonOverdue = "Overdue"
-	// expireAfter is the age at which the scheduled backups of a deleted cluster expire.
-	expireAfter = 30 * 24 * time.Hour
 )
 
 // Reconciler follows the schedules, and rebuilds lost control planes. Its ids are those of
@@ -60,11 +57,6 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 		}
 	})
 	deployment.WakeClustersOnPause(w)
-	reconcile.Follow(w, store.Projects, func(e store.Event[model.Project]) {
-		if e.New == nil {
-			reconcile.WakeAll(w, store.ClusterBackups, clusterOf)
-		}
-	})
 }
 
 // Reconcile implements reconcile.Noun.
@@ -233,38 +225,7 @@ func (r *Reconciler) report(ctx context.Context, w *reconcile.Writer, clusterID,
 	})
 }
 
-// prune deletes the scheduled backups that the schedule no longer keeps.
-func (r *Reconciler) prune(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, all []*model.ClusterBackup) (err error) {
-	scheduled := slices.DeleteFunc(slices.Clone(all), func(b *model.ClusterBackup) bool { return !b.Scheduled || b.State != model.StateReady })
-	for _, b := range scheduled[min(len(scheduled), cl.BackupSchedule.Kept()):] {
-		err = errors.Join(err, removeUnused(ctx, w, b.ID))
-	}
-	return err
-}
-
-// expire cleans up after a deleted cluster.
-func (r *Reconciler) expire(ctx context.Context, w *reconcile.Writer, all []*model.ClusterBackup) error {
-	_, err := store.Projects.Get(r.Store, all[0].ProjectID)
-	projectDeleted := errors.Is(err, store.ErrNotFound)
-	errs := []error{store.IgnoreNotFound(err)}
-	for _, b := range all {
-		switch {
-		case b.State == model.StateCreating:
-			errs = append(errs, w.Update(ctx, func(tx *store.Tx) error {
-				return r.fail(tx, b.ID, model.Errorf(model.CodeConcurrentTask, "cluster %s was deleted", b.ClusterName))
-			}))
-		case projectDeleted, b.Scheduled && r.since(b.CreatedTime) >= expireAfter:
-			errs = append(errs, removeUnused(ctx, w, b.ID))
-		}
-	}
-	return errors.Join(errs...)
-}
-
 func (r *Reconciler) since(millis int64) time.Duration { return r.Clock().Sub(time.UnixMilli(millis)) }
-
-func removeUnused(ctx context.Context, w tasks.Writer, id string) error {
-	return ignore(w.Update(ctx, func(tx *store.Tx) error { return remove(tx, id) }), model.CodeStateError)
-}
 
 func ignore(err error, code model.Code) error {
 	if errors.Is(err, model.ErrorOf(code)) {

@@ -234,11 +234,16 @@ func (s *secret) removeAddOns(cl *model.Cluster, image *model.NodeImage) {
 	}
 }
 
-// completed returns a backup of a project that can be restored.
+// completed returns a backup that can be restored in a project.
 func completed(r store.Reader, projectID, id string) (*model.ClusterBackup, *secret, error) {
 	b, err := store.ClusterBackups.Get(r, id)
+	available := false
+	if err == nil {
+		available, err = isAvailableIn(r, projectID, b)
+	}
+
 	switch {
-	case errors.Is(err, store.ErrNotFound), err == nil && b.ProjectID != projectID:
+	case errors.Is(err, store.ErrNotFound), err == nil && !available:
 		return nil, nil, model.Errorf(model.CodeBackupNotFound, "backupId: the project has no backup %s", model.Clip(id)).
 			WithAction("see 'pleiad cluster backup list'")
 	case err != nil:
@@ -248,6 +253,28 @@ func completed(r store.Reader, projectID, id string) (*model.ClusterBackup, *sec
 	}
 	hidden, err := Secrets.Get(r, id)
 	return b, hidden, err
+}
+
+// isAvailableIn reports whether a project can use a backup. That of a deleted project is for the others of
+// its tenant. Once the tenant is deleted too, only administrators have the right to use it, in any project.
+func isAvailableIn(r store.Reader, projectID string, b *model.ClusterBackup) (bool, error) {
+	if b.ProjectID == projectID {
+		return true, nil
+	}
+	if _, err := store.Projects.Get(r, b.ProjectID); !errors.Is(err, store.ErrNotFound) {
+		return false, err
+	}
+
+	p, err := store.Projects.Get(r, projectID)
+	if err != nil {
+		return false, err
+	}
+	if p.TenantID == b.TenantID {
+		return true, nil
+	}
+
+	_, err = store.Tenants.Get(r, b.TenantID)
+	return errors.Is(err, store.ErrNotFound), store.IgnoreNotFound(err)
 }
 
 func stillRunning(b *model.ClusterBackup) error {

@@ -37,7 +37,7 @@ func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int6
 	if err != nil {
 		return err
 	}
-	if err := s.Files.write(ctx, b, exactly(size, r)); err != nil {
+	if err := s.Files.write(ctx, b, size, exactly(size, r)); err != nil {
 		return s.Buckets.Conceal(err)
 	}
 	return s.complete(ctx, nodeID, b, size, displaced)
@@ -49,6 +49,11 @@ func (s *Service) StreamBackup(ctx context.Context, nodeID, id string, r io.Read
 	if err != nil {
 		return err
 	}
+	most, err := s.largestStream(nodeID, b)
+	if err != nil {
+		return err
+	}
+
 	var displaced []*model.ClusterBackup
 	reserved, last := int64(0), s.Now()
 	content := &meter{from: r, check: func(size int64, ended bool) (err error) {
@@ -61,10 +66,28 @@ func (s *Service) StreamBackup(ctx context.Context, nodeID, id string, r io.Read
 		}
 		return err
 	}}
-	if err := s.Files.write(ctx, b, content); err != nil {
+	if err := s.Files.write(ctx, b, most, content); err != nil {
 		return s.Buckets.Conceal(err)
 	}
 	return s.complete(ctx, nodeID, b, content.size, displaced)
+}
+
+// largestStream returns a size that a node's backup will not exceed. It decides the size of the parts in a
+// bucket, of which the server holds one in memory, so the project's limit alone would be too generous.
+func (s *Service) largestStream(nodeID string, b *model.ClusterBackup) (int64, error) {
+	const growth = 4 // a dump can be larger than the files from which it comes
+
+	vm, cl, err := nodeOf(s.Store, nodeID)
+	if err != nil {
+		return 0, err
+	}
+	limit, err := s.Buckets.Limit(b.BucketID)
+	if err != nil {
+		return 0, err
+	}
+
+	disksGB := int64(cl.NodeDiskGB() + max(cl.DataDiskGB, vm.DataDisk.SizeGB))
+	return min(limit, growth*disksGB<<30), nil
 }
 
 // complete records a stored file, or deletes it if its backup was canceled in the meantime.

@@ -14,8 +14,6 @@ import (
 )
 
 const (
-	// keptWithoutCluster is how long the logs of a deleted cluster stay, like its scheduled backups.
-	keptWithoutCluster = 30 * 24 * time.Hour
 	// bucketSkew is the largest difference of clocks at which S3 accepts a request.
 	bucketSkew   = 15 * time.Minute
 	filesTimeout = 10 * time.Minute
@@ -77,11 +75,7 @@ func (r Reconciler) maintain(ctx context.Context, w *reconcile.Writer, cl *model
 	if unwanted := cl == nil || cl.BackupSchedule.Disabled; unwanted && !s.Closed {
 		return change(ctx, w, s.ID, func(l *Log) { l.Closed = true })
 	}
-	kept := keptWithoutCluster
-	if cl != nil {
-		kept = time.Duration(cl.BackupSchedule.Kept()) * cl.BackupSchedule.Interval()
-	}
-	if err := r.shorten(ctx, w, s.since(r.Now()-kept.Milliseconds())); err != nil && !errors.Is(err, model.ErrorOf(model.CodeQuotaError)) {
+	if err := r.shorten(ctx, w, s.retained(cl, r.Now())); err != nil && !errors.Is(err, model.ErrorOf(model.CodeQuotaError)) {
 		return err
 	}
 	if s.BucketID == "" || s.Pruned == s.From {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
 )
 
 // span is a log with the backups that it continues, oldest first. Dropping the first shortens the log.
@@ -36,6 +37,44 @@ func (s span) since(horizon int64) span {
 		s.backups = s.backups[1:]
 	}
 	return s
+}
+
+// retained returns the part of the log that must stay. cl is nil if the cluster was deleted: its logs then stay
+// whole, for as long as its scheduled backups do.
+func (s span) retained(cl *model.Cluster, now int64) span {
+	if cl != nil {
+		return s.since(now - cl.LogRetention().Milliseconds())
+	}
+
+	expired := func(b *model.ClusterBackup) bool {
+		return b.ClusterDeletedTime != 0 && now-b.ClusterDeletedTime >= model.KeptAfterDeletion.Milliseconds()
+	}
+	if slices.ContainsFunc(s.backups, expired) {
+		s.backups = nil
+	}
+	return s
+}
+
+// starts returns the backup from which the log starts, and later ones that are at least a stride apart. Without
+// those, the start could never move on, and the log would grow forever.
+func (s span) starts(stride int64) (starts []*model.ClusterBackup) {
+	for _, b := range s.backups {
+		isFarEnough := len(starts) == 0 || b.ReceivedTime-starts[len(starts)-1].ReceivedTime >= stride
+		if b.State == model.StateReady && isFarEnough {
+			starts = append(starts, b)
+		}
+	}
+	return starts
+}
+
+// Needed returns those of a cluster's backups that must stay so that its logs reach back as far as its retention.
+// They are a few, whatever the interval between backups.
+func Needed(r store.Reader, cl *model.Cluster, all []*model.ClusterBackup, now int64) (needed []*model.ClusterBackup, _ error) {
+	logs, _, err := Logs.List(r, store.Query{Index: "clusterId", Value: cl.ID})
+	for _, l := range logs {
+		needed = append(needed, spanOf(l, all).retained(cl, now).starts(cl.LogRetention().Milliseconds()/2)...)
+	}
+	return needed, err
 }
 
 // within shortens logs until they fit together. The cluster whose logs take the most space loses

@@ -53,3 +53,19 @@ func TestRecoverable(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// A year with a backup every five minutes, of which the schedule keeps only the last.
+func TestStartsKeepTheWindowAndStayFew(t *testing.T) {
+	const every, retention, year = 5 * 60_000, 24 * 60 * 60_000, 365 * 24 * 60 * 60_000
+	s, cl := span{Log: &Log{}}, &model.Cluster{}
+	for now := int64(0); now < year; now += every {
+		newest := &model.ClusterBackup{State: model.StateReady, ReceivedTime: now}
+		s.backups = append(s.backups, newest)
+		s.backups = slices.Compact(append(s.retained(cl, now).starts(retention/2), newest))
+
+		reach := now - s.backups[0].ReceivedTime
+		if reach < min(now, retention) || reach > retention*3/2 || len(s.backups) > 4 {
+			t.Fatalf("at %d: got %d backups that reach back %d, want at most 4 that reach back one to one and a half days", now, len(s.backups), reach)
+		}
+	}
+}

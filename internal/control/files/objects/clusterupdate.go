@@ -211,8 +211,17 @@ func (u clusterUpdate) backups() *Operation {
 	if op == nil {
 		return nil
 	}
-	scheduled := slices.DeleteFunc(listed(u.View, store.ClusterBackups, "clusterId", u.cluster.ID), func(b *model.ClusterBackup) bool { return !b.Scheduled })
-	if keep := u.want.BackupSchedule.Kept(); keep < min(len(scheduled), u.cluster.BackupSchedule.Kept()) {
+
+	all := listed(u.View, store.ClusterBackups, "clusterId", u.cluster.ID)
+	hasLog := slices.ContainsFunc(all, func(b *model.ClusterBackup) bool { return b.LogID != "" })
+	scheduled := slices.DeleteFunc(all, func(b *model.ClusterBackup) bool { return !b.Scheduled })
+	rescheduled := *u.cluster
+	rescheduled.Reschedule(*u.want.BackupSchedule)
+
+	switch {
+	case hasLog && rescheduled.LogRetention() < u.cluster.LogRetention():
+		op.says("set the backup schedule, which shortens the change log").causing(model.EffectDataLoss, 0)
+	case u.want.BackupSchedule.Kept() < min(len(scheduled), u.cluster.BackupSchedule.Kept()):
 		op.says("set the backup schedule, which deletes older backups").causing(model.EffectDataLoss, 0)
 	}
 	return op

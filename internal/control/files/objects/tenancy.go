@@ -130,7 +130,7 @@ func init() {
 			return setLimits(want.Limits, changed), nil
 		},
 		remove: func(*model.Project, *manifest.Project) *Operation {
-			return deletion(model.EffectDataLoss, "delete the project and its scheduled backups")
+			return deletion(model.EffectDelete, "delete the project, and leave the backups of its deleted clusters to the tenant")
 		},
 	}
 }

@@ -24,7 +24,10 @@ import (
 
 const (
 	markerFile   = "pleiad.json"
+	checkFile    = "pleiad.check"
 	checkTimeout = 25 * time.Second
+	// partsTimeout allows for a line of 12 Mbit/s.
+	partsTimeout = 15 * time.Second
 )
 
 // Service changes where backups go.
@@ -124,7 +127,7 @@ func (s *Service) claim(ctx context.Context, spec model.BackupStorageSpec) (stri
 	if err != nil {
 		return "", err
 	}
-	if err := try(ctx, bucket); err != nil {
+	if err := s.try(ctx, bucket); err != nil {
 		return "", err
 	}
 	m, err := readMarker(ctx, bucket)
@@ -143,15 +146,25 @@ func (s *Service) claim(ctx context.Context, spec model.BackupStorageSpec) (stri
 }
 
 // try lists, writes and deletes. It lists first, because some servers create a bucket that is written to.
-func try(ctx context.Context, bucket *blob.Bucket) error {
-	const name = "pleiad.check"
+func (s *Service) try(ctx context.Context, bucket *blob.Bucket) error {
 	if _, err := bucket.List(ctx, storeFolder); err != nil {
 		return err
 	}
-	if err := bucket.Put(ctx, name, strings.NewReader(name)); err != nil {
+	if err := bucket.Put(ctx, checkFile, strings.NewReader(checkFile)); err != nil {
 		return err
 	}
-	return bucket.Delete(ctx, name)
+	if err := bucket.Delete(ctx, checkFile); err != nil {
+		return err
+	}
+
+	limited, cancel := context.WithTimeout(ctx, partsTimeout)
+	defer cancel()
+	err := bucket.TryParts(limited, checkFile)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil { // a slow line is no reason to refuse the bucket
+		s.Log.Warn("the bucket is too slow to try a multipart upload; take a backup of more than 16 MiB to test it", "error", err)
+		return nil
+	}
+	return err
 }
 
 func readMarker(ctx context.Context, bucket *blob.Bucket) (m marker, err error) {

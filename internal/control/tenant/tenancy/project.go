@@ -189,7 +189,7 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		}
 		if n, err := store.ClusterBackups.Count(tx, store.Query{Index: "manual", Value: id}); err != nil {
 			return err
-		} else if n > 0 { // scheduled backups are deleted with the project
+		} else if n > 0 {
 			return tasks.NotEmpty("project", p.Meta, model.Count(n, "manual backup"))
 		}
 		if n, err := store.Subnets.Count(tx, store.Query{Index: "owner", Value: id}); err != nil {
@@ -204,8 +204,31 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		if err := s.Ledger.Return(ticket.Limits, &ticket.Usage, p.ResourceTicket.Limits, ticket.ID); err != nil {
 			return err
 		}
+		if err := leaveBackups(tx, p, s.Now()); err != nil {
+			return err
+		}
 		return errors.Join(store.ResourceTickets.Put(tx, ticket), store.Projects.Delete(tx, id), store.Tasks.Put(tx, task))
 	})
+}
+
+// leaveBackups hands the scheduled backups of a project's deleted clusters to its tenant. The reconciler of
+// backups has usually done that already.
+func leaveBackups(tx *store.Tx, p *model.Project, now int64) error {
+	all, _, err := store.ClusterBackups.List(tx, store.Query{Index: "projectId", Value: p.ID})
+	if err != nil {
+		return err
+	}
+
+	for _, b := range all {
+		if b.ClusterDeletedTime != 0 {
+			continue
+		}
+		b.OutliveCluster(p, now)
+		if err := store.ClusterBackups.Put(tx, b); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ticketOf returns the ticket that a project has a share of.

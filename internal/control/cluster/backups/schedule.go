@@ -1,0 +1,44 @@
+package backups
+
+import (
+	"context"
+	"errors"
+
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// SetBackupSchedule replaces a cluster's schedule.
+func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, schedule model.BackupSchedule) (*model.Task, error) {
+	if err := schedule.Validate(); err != nil {
+		return nil, err
+	}
+
+	task := s.CompletedTask("SET_BACKUP_SCHEDULE", model.Entity{ID: clusterID, Kind: "cluster"})
+	return task, s.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		k, image, err := s.restorer(cl)
+		if err != nil {
+			return err
+		}
+
+		switch hasLog := k.BackupMethod(image).Log; {
+		case hasLog:
+			cl.Reschedule(schedule)
+		case schedule.RetentionMinutes == 0 || schedule.RetentionMinutes == cl.BackupSchedule.RetentionMinutes:
+			cl.BackupSchedule = schedule
+		default:
+			return model.Errorf(model.CodeUnsupported, "retentionMinutes: cluster %s has no change log", cl.Name).
+				WithAction("leave out the retention, and choose the number of backups to keep")
+		}
+
+		if err := tasks.SetProject(tx, task, cl.ProjectID); err != nil {
+			return err
+		}
+		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+	})
+}

@@ -1,0 +1,75 @@
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+const (
+	countBackupSlots = psqlAsRoot + `-c "SELECT count(*) FROM pg_replication_slots WHERE slot_name LIKE '%backup%'"`
+	showStartTime    = psqlAsRoot + `-c 'SELECT pg_postmaster_start_time()'`
+)
+
+// TestServerUpgradeMendsPostgreSQL lets v0.6.0 take backups until its leaked slots stop them. Today's server must take
+// more than there are slots, with the same nodes and without a restart of the database.
+func TestServerUpgradeMendsPostgreSQL(t *testing.T) {
+	const v060, maxSlots = "05a1d57", 64
+	old := buildRelease(t, v060)
+	today := env(t, "PLEIAD")
+	b := old.newBox(t)
+	d := database{newKindTrialOf(t, b, "../../kinds/postgresql", old.image(t, "postgresql"))}
+	d.shape = map[string]int{"server": 3, "replica": 1}
+	d.create(t)
+
+	for taken := 0; ; taken++ {
+		_, problem, err := b.try(t, 5*time.Minute, "cluster", "backup", "create", d.name)
+		if err != nil && strings.Contains(problem, "max_replication_slots") {
+			t.Logf("v0.6.0 has taken %d backups", taken)
+			break
+		}
+		if err != nil || taken > 2*maxSlots {
+			t.Fatalf("after %d backups: got %v, want a failure for lack of slots\n%s", taken, err, problem)
+		}
+	}
+	started := startTimes(t, d)
+	b.run(t, time.Minute, "cluster", "backup", "schedule", d.name, "--off") // so that no backup drops the slots
+
+	b.pleiad = today
+	b.up(t)
+	d.checkNoBackupSlot(t)
+
+	b.run(t, time.Minute, "cluster", "backup", "schedule", d.name, "--on")
+	for range 69 {
+		b.run(t, 5*time.Minute, "cluster", "backup", "create", d.name)
+	}
+	d.checkNoBackupSlot(t)
+	if got := startTimes(t, d); got != started {
+		t.Errorf("got the start times\n%swant those from before the upgrade:\n%s", got, started)
+	}
+	d.restore(t) // it takes the seventieth
+}
+
+func startTimes(t *testing.T, d database) (times string) {
+	t.Helper()
+	for _, node := range get[[]model.VM](t, d.b, "cluster", "list-vms", d.name) {
+		times += fmt.Sprintln(node.ID, d.on(t, node, showStartTime))
+	}
+	return times
+}
+
+// checkNoBackupSlot waits, because a scheduled backup may be running.
+func (d database) checkNoBackupSlot(t *testing.T) {
+	t.Helper()
+	d.awaitOn(t, d.holder(t), "test $("+countBackupSlots+") = 0")
+}
+
+// leaveNoSlot takes a backup after one that was killed.
+func (d database) leaveNoSlot(t *testing.T) {
+	d.on(t, d.holder(t), psqlAsRoot+`-c "SELECT pg_create_physical_replication_slot('pleiad_backup', true)"`)
+	d.b.run(t, 5*time.Minute, "cluster", "backup", "create", d.name)
+	d.checkNoBackupSlot(t)
+}
