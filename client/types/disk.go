@@ -38,6 +38,8 @@ type Disk struct {
 	Snapshot bool `json:"snapshot,omitempty"`
 	// Node that has the disk as its data disk, or gets it once its predecessor is deleted.
 	NodeID string `json:"nodeId,omitempty"`
+	// Set if a cluster has given the disk up, but it may have the only copy of some data. It takes no quota, and is deleted at this time unless somebody attaches, assigns or resizes it. Milliseconds since the Unix epoch.
+	SetAsideUntil int64 `json:"setAsideUntil,omitempty"`
 	// Whether only owners may use, change and delete the disk, because it has the data of a former cluster.
 	Protected bool `json:"protected,omitempty"`
 	// Owners of that cluster. They own a protected disk while they contribute to its project.
@@ -63,6 +65,9 @@ func (v Disk) MarshalJSON() ([]byte, error) {
 	type plain Disk
 	return v.others.marshal(plain(v))
 }
+
+// CodeDiskSetAside warns that a cluster has given up a data disk, which stays because it may have the only copy of some data.
+const CodeDiskSetAside Code = "DiskSetAside"
 
 // DiskCreateSpec creates a persistent disk.
 type DiskCreateSpec struct {

@@ -34,7 +34,7 @@ var disks = resource[types.Disk, client.Disks]{
 		{"Error", func(d types.Disk) string { return errorText(d.Error) }},
 		{"Conditions", func(d types.Disk) string { return conditionsText(d.Conditions) }},
 	},
-	optional:   []column[types.Disk]{{"Cluster", ownerText}, {"Claim", claimText}, {"Source", sourceText}, {"Protected", protectionText}},
+	optional:   []column[types.Disk]{{"Cluster", ownerText}, {"Claim", claimText}, {"Source", sourceText}, {"Protected", protectionText}, {"Set aside until", setAsideText}},
 	otherNames: func(d types.Disk) []string { return strings.Fields(d.Claim) },
 	outdated:   released,
 	state:      func(d types.Disk) string { return string(d.State) },

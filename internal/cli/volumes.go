@@ -97,6 +97,13 @@ func protectionText(d types.Disk) string {
 	return "for owners of the project, and " + strings.Join(d.FormerOwners, ", ")
 }
 
+func setAsideText(d types.Disk) string {
+	if d.SetAsideUntil == 0 {
+		return ""
+	}
+	return timeText(d.SetAsideUntil)
+}
+
 func ownerText(d types.Disk) string { return cmp.Or(d.ClusterName, d.ClusterID) }
 
 func released(d types.Disk) bool { return d.Claim != "" && d.ClusterID == "" }

@@ -169,6 +169,9 @@ type Node struct {
 	BootsSlowly bool
 	// HostSpreads is true if the host has several machines, over which the hypervisor spreads VMs.
 	HostSpreads bool
+	// LacksData is true if the data disk that the node has, or will get, does not hold the cluster's
+	// present data, and no backup is about to provide them.
+	LacksData bool
 }
 
 // Address returns the node's first address, or the zero Addr if its host has yet to assign one.
@@ -237,9 +240,18 @@ type Decision struct {
 	Duties map[string]string
 	// Untried has the ids of the wanted nodes that have never worked.
 	Untried []string
+	// Holders are the nodes that have served the cluster's present data from their data disks.
+	Holders []Holder
 	Ready   bool
 	// Failed is the first reason why the cluster's task cannot continue without help.
 	Failed *model.Error
+}
+
+// Holder is a node with a copy of its cluster's data.
+type Holder struct {
+	NodeID string
+	// Healthy is set if the node serves now, and nothing is wrong with it.
+	Healthy bool
 }
 
 // Replacement is a node to replace.

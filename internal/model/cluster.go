@@ -108,7 +108,8 @@ type Cluster struct {
 	NotReadyNodes []string `json:"notReadyNodes,omitempty" doc:"Names of the first 100 nodes that are not Ready."`
 	// Reserved is the part of the project's quota that the cluster uses. It is returned
 	// when the cluster is deleted.
-	Reserved []QuotaLineItem `json:"reserved,omitempty"`
+	Reserved       []QuotaLineItem `json:"reserved,omitempty"`
+	DataGeneration int64           `json:"dataGeneration,omitempty" client:"-" doc:"Start of the last restore or recovery that has changed the data on the data disks."`
 	// FormerRetentionMinutes keeps a new schedule from shortening the change log; see LogRetention.
 	FormerRetentionMinutes int `json:"formerRetentionMinutes,omitempty" doc:"Retention of the change log before the last change of the schedule. Unless the schedule sets one, it is at least that long."`
 	// BackupSchedule applies if the cluster's type and image support backups.

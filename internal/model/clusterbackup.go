@@ -19,7 +19,8 @@ const ConditionBackedUp = "BackedUp"
 // ConditionChangesSaved says whether a cluster's change log keeps up, so that it can be restored to a recent time.
 const ConditionChangesSaved = "ChangesSaved"
 
-// KeptAfterDeletion is how long the scheduled backups and the change logs of a cluster outlive it.
+// KeptAfterDeletion is how long the scheduled backups and the change logs of a cluster outlive it, and how
+// long a data disk is set aside.
 const KeptAfterDeletion = 30 * 24 * time.Hour
 
 // ClusterBackup is a copy of a cluster's state, without the contents of its volumes. It belongs

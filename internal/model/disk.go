@@ -34,8 +34,10 @@ type Disk struct {
 	SourceID    string `json:"sourceId,omitempty" doc:"Disk that this one was copied from. It may have been deleted since."`
 	Snapshot    bool   `json:"snapshot,omitempty" doc:"Whether the disk is a snapshot, which can be cloned but not attached or resized."`
 	// NodeID is set while the disk is a data disk of its cluster.
-	NodeID string `json:"nodeId,omitempty" doc:"Node that has the disk as its data disk, or gets it once its predecessor is deleted."`
-	Blank  bool   `json:"blank,omitempty" client:"-" doc:"Whether the disk is a data disk that has never been attached."`
+	NodeID        string   `json:"nodeId,omitempty" doc:"Node that has the disk as its data disk, or gets it once its predecessor is deleted."`
+	Blank         bool     `json:"blank,omitempty" client:"-" doc:"Whether the disk is a data disk that has never been attached."`
+	Data          DiskData `json:"data,omitzero" client:"-"`
+	SetAsideUntil int64    `json:"setAsideUntil,omitempty" doc:"Set if a cluster has given the disk up, but it may have the only copy of some data. It takes no quota, and is deleted at this time unless somebody attaches, assigns or resizes it. Milliseconds since the Unix epoch."`
 	// Protected is set when a cluster leaves the disk behind, until an owner assigns or unassigns it.
 	Protected    bool     `json:"protected,omitempty" doc:"Whether only owners may use, change and delete the disk, because it has the data of a former cluster."`
 	FormerOwners []string `json:"formerOwners,omitempty" doc:"Owners of that cluster. They own a protected disk while they contribute to its project."`
@@ -50,6 +52,31 @@ type Disk struct {
 	Error      *Error      `json:"error,omitempty"`
 	Conditions []Condition `json:"conditions,omitempty"`
 }
+
+// CodeDiskSetAside warns that a cluster has given up a data disk, which stays because it may have the only copy of some data.
+const CodeDiskSetAside Code = "DiskSetAside"
+
+// DiskData says which of its cluster's data a data disk holds. The disks of v0.6.0 and earlier have the
+// zero value, and so count as holding the data.
+type DiskData struct {
+	Empty      bool   `json:"empty,omitempty" doc:"Whether no node has served from the disk yet."`
+	Generation int64  `json:"generation,omitempty" doc:"The cluster's dataGeneration when a node last served from the disk."`
+	Group      string `json:"group,omitempty" doc:"Group of that node. It is empty for the control plane."`
+}
+
+// HasData reports whether a node may have served from the disk.
+func (d *Disk) HasData() bool { return !d.Blank && !d.Data.Empty }
+
+// Replicates reports whether a data disk has the same data as another of its cluster. A worker has a copy
+// of what the control plane has, but cannot take its place.
+func (d *Disk) Replicates(other *Disk) bool {
+	inUse := d.ID != other.ID && d.ClusterID == other.ClusterID && len(d.VMs) > 0
+	sameRole := d.Data.Group == other.Data.Group || d.Data.Group == "" && other.Data.Group != ServiceGroup
+	return inUse && sameRole && d.HasData() && d.Data.Generation == other.Data.Generation
+}
+
+// IsSetAside reports whether the disk only waits for its deletion, and so keeps nothing else from being deleted.
+func (d *Disk) IsSetAside() bool { return d.SetAsideUntil != 0 }
 
 // DiskPlace is the location of a disk.
 type DiskPlace struct {
@@ -80,6 +107,7 @@ func (d *Disk) SetCluster(cl *Cluster) {
 	d.Protected, d.FormerOwners = false, nil
 	if cl == nil {
 		d.ClusterID, d.ClusterName, d.NodeID, d.Blank = "", "", "", false
+		d.Data = DiskData{}
 		return
 	}
 	d.ClusterID, d.ClusterName = cl.ID, cl.Name

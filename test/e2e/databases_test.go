@@ -51,7 +51,7 @@ func TestDatabases(t *testing.T) {
 		}},
 		{"valkey", 1, 1, []mishap{
 			{"torn log", tearValkeyLog}, {"empty primary", emptyValkey}, {"full disk", fillValkey}, {"slow load", loadValkeySlowly},
-			{"disk limit", growByItself}, {"metrics", sendMetrics("redis_memory_used_bytes")},
+			{"two resizes", resizeTwice}, {"early recovery", recoverDuringReplacement}, {"disk limit", growByItself}, {"metrics", sendMetrics("redis_memory_used_bytes")},
 		}},
 	} {
 		name := fmt.Sprint(c.kind, c.servers)

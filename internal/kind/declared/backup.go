@@ -115,7 +115,7 @@ func (p *planner) restoredSteps(n *node, in scope) []plan.Step {
 	if running == nil || p.restoring() || !n.Member {
 		return nil
 	}
-	return p.roleOf(n).serveSteps(in, fmt.Sprint("restored/", running.StartedTime))
+	return p.roleOf(n).serveSteps(in, restoredStep(running.StartedTime))
 }
 
 // pinned returns the version of a step that a node has done while a variable had the same value, so

@@ -64,7 +64,7 @@ func (c *cluster) groups() []*lifecycle.Group {
 func (c *cluster) isLast(n *node) bool {
 	r, g := c.roleOf(n), c.groupOf(n)
 	runs := func(o *node) bool { return o != n && admitted(o) && !o.Health.Gone() }
-	return r.hasLeader() && r.canStartOver(len(g.Wanted)) && !g.Nodes.Any(runs)
+	return r.hasLeader() && mayStartOver(r, g.Wanted) && !g.Nodes.Any(runs)
 }
 
 // founds reports whether a node creates its group, or has created it.
@@ -82,7 +82,7 @@ func (c *cluster) founds(n *node) bool {
 		return n.Founder
 	}
 	vacant := !g.Nodes.Any(func(o *node) bool { return admitted(o) || o.ToldTo(stepLeave) })
-	return vacant && (!everUp || r.canStartOver(len(g.Wanted))) && (r.Together || n == g.Wanted[0])
+	return vacant && (!everUp || mayStartOver(r, g.Wanted)) && (r.Together || n == g.Wanted[0])
 }
 
 func (c *cluster) facts(n *node) nodeFacts {

@@ -26,6 +26,7 @@ func (k *Kind) Decide(v kind.View) kind.Decision {
 	lifecycle.Retire(c.Cluster, &d, true)
 	s := reporter{c}
 	c.Report(&d, lifecycle.Status{Progress: s.progress(issued), Conditions: append(s.conditions(), egress...)})
+	d.Holders = holders(c)
 	s.noteEndpoint(&d)
 	s.publishReadEndpoint(&d)
 	c.rollout.report(&d)

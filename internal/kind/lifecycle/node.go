@@ -100,6 +100,9 @@ func HasAddress(n *Node) bool { return n.Address().IsValid() }
 // HasReported reports whether the node exists and its agent has registered.
 func HasReported(n *Node) bool { return n.Node != nil && n.Node.Report != nil }
 
+// LacksData reports whether the node exists, and its data disk does not hold the cluster's present data.
+func LacksData(n *Node) bool { return n.Node != nil && n.Node.LacksData }
+
 func isWorker(n *Node) bool { return n.group == nil }
 
 func holdsAddress(n *Node) bool { return n.ToldTo(floating.StepHold) }

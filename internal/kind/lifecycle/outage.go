@@ -72,7 +72,52 @@ func PlanRecovery(c *Cluster, op model.ClusterRecoverOperation) (r kind.Recovery
 		return r, model.Errorf(model.CodeStateError, "a new node will take over the data disk of cluster %s, without loss", spec.Name).
 			WithAction("wait for that; if 'pleiad cluster check %s' says that the disk is lost, pass --backup", spec.Name)
 	}
+
+	if err := (outage{c}).checkDataIsLost(groups[0]); err != nil {
+		return r, err
+	}
 	return outage{c}.chooseSurvivors(groups, op.Survivors)
+}
+
+// checkDataIsLost refuses a recovery that would take a backup, while a sound disk has newer data.
+func (c outage) checkDataIsLost(g *Group) error {
+	spec := c.View.Cluster
+	if len(witnesses(g)) > 0 {
+		return nil
+	}
+
+	restarts := func(n *Node) bool { return spec.Restart != nil && spec.Restart.NodeID == n.Node.VM.ID }
+	starting := g.Wanted.Where(hasData).First(func(n *Node) bool { return HasReported(n) && n.alive() || restarts(n) })
+	if starting != nil {
+		wait := "wait for it"
+		if task := cmp.Or(spec.TaskID, spec.SideTaskID()); task != "" {
+			wait = "wait for it with 'pleiad task monitor " + task + "'"
+		}
+		return model.Errorf(model.CodeStateError, "node %s is starting with the data of cluster %s", starting.Spec.Name, spec.Name).
+			WithAction("%s; if it cannot start, pass --backup", wait)
+	}
+
+	if only := c.vanishedHolder(g); only != nil {
+		return model.Errorf(model.CodeStateError, "the data disk of node %s has the data of cluster %s", only.Spec.Name, spec.Name).
+			WithAction("%s; if that disk is lost, pass --backup", c.shrinkAdvice())
+	}
+	return nil
+}
+
+// hasData reports whether a node has, or will get, a data disk with the cluster's data.
+func hasData(n *Node) bool { return n.Node != nil && n.Spec.DataDisk.SizeGB > 0 && !n.Node.LacksData }
+
+// vanishedHolder returns the only node with the data of a control plane that was growing, if its VM is gone.
+func (c outage) vanishedHolder(g *Group) *Node {
+	holders := g.Wanted.Where(hasData)
+	if g == c.Control && len(g.Wanted) > 1 && len(holders) == 1 && holders[0].Node.Missing {
+		return holders[0]
+	}
+	return nil
+}
+
+func (c outage) shrinkAdvice() string {
+	return "run 'pleiad cluster resize " + c.View.Cluster.Name + " --control-plane 1', so that a new node takes over the data disk"
 }
 
 // chooseSurvivors picks one node of each group, and prefers those that the user has named.
@@ -140,13 +185,15 @@ func (c outage) explain(cond, nodes *model.Condition) {
 
 // startsOver reports whether a new node will take over the data disk of the only voter.
 func (c outage) startsOver(g *Group) bool {
-	return g == c.Control && c.Stateless && g.Nodes.Where(isVoter).Every(func(n *Node) bool { return !n.Wanted || n.Health.Inactive() })
+	return g == c.Control && c.Stateless && !g.Wanted.Any(LacksData) && g.Nodes.Where(isVoter).Every(func(n *Node) bool { return !n.Wanted || n.Health.Inactive() })
 }
 
 func (c outage) advice(g *Group) string {
 	const first = "start the missing nodes or their hosts; if they are lost for good, "
 	_, obstacle := revivable(g)
 	switch {
+	case c.vanishedHolder(g) != nil:
+		return c.shrinkAdvice()
 	case obstacle == "" || g == c.Control && c.Restorable && len(witnesses(g)) == 0:
 		return first + "run 'pleiad cluster recover " + c.View.Cluster.Name + "'"
 	case g == c.Control && c.Restorable:

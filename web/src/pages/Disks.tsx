@@ -3,7 +3,7 @@ import { api, on, type Schema } from "../api/client";
 import { can } from "../api/collection";
 import { clusters, disks, vms, vmsIn, type Disk, type VM } from "../api/store";
 import { failureOf } from "../api/tasks";
-import { term } from "../format";
+import { dateTime, term } from "../format";
 import { commonFacts, factsFrom, hostColumn } from "../parts/columns";
 import { Conditions } from "../parts/Conditions";
 import { flavorOptions, NameInput, NumberInput, optionsOf, projectOptions } from "../parts/fields";
@@ -75,6 +75,11 @@ function diskActions(disk: Disk): Action[] {
   ];
 }
 
+function summaryOf(disk: Disk) {
+  if (disk.setAsideUntil) return t.protection.setAside(dateTime(disk.setAsideUntil));
+  return disk.protected ? t.protection.summary : disk.clusterId && t.disk.managed;
+}
+
 function DiskPage({ of: disk }: { of: Disk }) {
   const history = useTasks(disk.id);
   return (
@@ -82,7 +87,7 @@ function DiskPage({ of: disk }: { of: Disk }) {
       title={disk.name}
       parent={diskSection}
       state={disk.state}
-      summary={disk.protected ? t.protection.summary : disk.clusterId && t.disk.managed}
+      summary={summaryOf(disk)}
       actions={diskActions(disk)}
     >
       <ProblemNotice problem={disk.error ?? failureOf(history[0])} />

@@ -25,6 +25,8 @@ export const accessTexts = {
   },
   protection: {
     summary: "This disk has the data of a former cluster, so only owners can use it.",
+    setAside: (until: string) =>
+      `A cluster has given up this disk, but it may have the only copy of some data. It uses no quota, and will be deleted on ${until} unless an owner attaches it to a VM.`,
     formerOwners: "Owners of that cluster",
     end: "Share with the project",
     endHelp: "All contributors to the project will be able to attach, read and delete the disk.",

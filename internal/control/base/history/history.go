@@ -54,6 +54,11 @@ func NoteNode(tx *store.Tx, node *model.VM, message string, now int64) error {
 	return add(tx, node.ClusterID, model.ClusterEvent{Time: now, Type: "node", Level: "info", Subject: node.Name, Message: message})
 }
 
+// NoteWarning records a warning that belongs to no task.
+func NoteWarning(tx *store.Tx, clusterID string, warning model.Error, now int64) error {
+	return add(tx, clusterID, model.ClusterEvent{Time: now, Type: "node", Level: "warning", Subject: string(warning.Code), Message: warning.Message})
+}
+
 // Forget deletes the history of a cluster.
 func Forget(tx *store.Tx, clusterID string) error {
 	return store.IgnoreNotFound(records.Delete(tx, clusterID))

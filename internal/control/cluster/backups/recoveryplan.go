@@ -22,7 +22,7 @@ func (r *recovery) describe() (p model.RecoveryPlan) {
 		p.Operation.BackupID, p.Source = r.restore.backup.ID, "backup "+r.restore.backup.Name+", because "+r.Obstacle
 		p.Losses = []string{r.restore.loss()}
 		if slices.ContainsFunc(replaced, func(n kind.Node) bool { return n.VM.DataDisk.SizeGB > 0 }) {
-			p.Losses = append(p.Losses, "the data disks of the replaced nodes, even if they have newer data")
+			p.Losses = append(p.Losses, "newer data on the data disks of the replaced nodes; those disks are set aside for 30 days")
 		}
 	}
 	if p.Replaced = namesOf(replaced); len(replaced) > 0 {

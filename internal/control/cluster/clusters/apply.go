@@ -14,6 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
@@ -195,8 +196,8 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 	switch {
 	case count.failed != nil:
 		failed, failedStep = count.failed, stepCreateVMs
-	case count.started == count.total && diskWait(d.Conditions) != "":
-		tasks.SetStep(task, stepCreateVMs, model.TaskStarted, diskWait(d.Conditions), nil, now)
+	case count.started == count.total && datadisks.Waiting(d.Conditions) != "":
+		tasks.SetStep(task, stepCreateVMs, model.TaskStarted, datadisks.Waiting(d.Conditions), nil, now)
 	case count.started == count.total:
 		tasks.SetStep(task, stepCreateVMs, model.TaskCompleted, model.Count(count.total, "VM"), nil, now)
 	default:

@@ -15,6 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
@@ -142,7 +143,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		// New secrets change the decision, so issue requeues the cluster.
 		return 0, r.showRetry(ctx, w, id, r.issue(ctx, w, cl.ID, d.Issue))
 	}
-	if err := r.tendDisks(ctx, w, view, &d); err != nil {
+	keeper := datadisks.Keeper{Base: r.Base, Writer: w, Ledger: r.Ledger}
+	if err := keeper.TendFor(ctx, view, &d); err != nil {
 		return 0, r.showRetry(ctx, w, id, err)
 	}
 	if cl.TaskID != "" {
@@ -238,7 +240,7 @@ func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, cl *model.
 			})
 		})
 	}
-	if n, err := disks.ReleaseVolumes(ctx, r.Base, w, cl); n > 0 || err != nil {
+	if n, err := (disks.Gate{Base: r.Base, Ledger: r.Ledger}).ReleaseVolumes(ctx, w, cl); n > 0 || err != nil {
 		return err
 	}
 	return w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, cl.ID) })

@@ -9,6 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
@@ -152,6 +153,9 @@ func (r *resize) commit(tx *store.Tx) error {
 	}
 	if changedSince(r.before, now) {
 		return ConcurrentChange(now)
+	}
+	if err := datadisks.CheckKept(tx, now, r.after); err != nil {
+		return err
 	}
 	for _, id := range r.stay {
 		if v, err := store.VMs.Get(tx, id); err != nil || !inGoodOrder(v) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -64,6 +65,8 @@ type candidate struct {
 	// added is set if an unfinished resize has added the node.
 	added            bool
 	silent, notReady bool
+	// onlyCopy is set if no other node of the group has the data.
+	onlyCopy bool
 	// host is set for the nodes of a control plane or a service. onMachine and inZone count the others there.
 	host              *model.Host
 	onMachine, inZone int
@@ -71,12 +74,14 @@ type candidate struct {
 
 // candidates returns the nodes of one of a cluster's groups.
 func (r *resize) candidates(cl *model.Cluster, group string, here map[string]*model.VM) (all []candidate) {
+	holders, _ := datadisks.Holders(r.Store, cl, group) // commit refuses a choice that loses the data
 	for _, n := range r.kind.Nodes(cl) {
 		if n.Pool != group {
 			continue
 		}
 		c := candidate{name: n.Name, number: n.Number, vm: here[n.Name], notReady: slices.Contains(cl.NotReadyNodes, n.Name)}
 		c.added = cl.PreviousSize != nil && !cl.PreviousSize.Group(group).Has(n.Number)
+		c.onlyCopy = len(holders) == 1 && holders[0].Number == n.Number
 		c.silent = c.vm != nil && r.isSilent(c.vm)
 		if mayVote := group == "" || group == model.ServiceGroup; mayVote && c.vm != nil {
 			c.host, _ = store.Hosts.Get(r.Store, c.vm.HostID) // a node whose host is gone crowds nobody
@@ -137,6 +142,9 @@ func (c candidate) loss() int {
 		c.vm != nil && c.vm.Leaving,
 		c.added,
 		true,
+	}
+	if c.onlyCopy && !c.named {
+		return len(ranks)
 	}
 	return slices.Index(ranks, true)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -205,7 +206,7 @@ func replacementActivity(k kind.Kind, cl *model.Cluster, d kind.Decision) (progr
 			}
 		}
 	}
-	if wait := diskWait(d.Conditions); wait != "" {
+	if wait := datadisks.Waiting(d.Conditions); wait != "" {
 		progress += "; " + wait
 	}
 	return progress

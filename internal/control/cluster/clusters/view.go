@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -135,7 +136,8 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 		v.Nodes = append(v.Nodes, n)
 	}
 	slices.SortFunc(v.Nodes, func(a, b kind.Node) int { return strings.Compare(a.VM.Name, b.VM.Name) })
-	return v, nil
+	err = datadisks.MarkEmpty(c.Store, &v)
+	return v, err
 }
 
 // node returns what is known about one node of a cluster.

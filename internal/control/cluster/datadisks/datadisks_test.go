@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -65,7 +66,7 @@ func TestIdleDisksCostNoWrites(t *testing.T) {
 	// It has no writer, so any write would panic.
 	keeper := datadisks.Keeper{Base: tasks.Base{Store: w.Store, Clock: w.Clock.Now}}
 	cl := get(w, store.Clusters, w.cluster)
-	status, err := keeper.Tend(t.Context(), cl, list(w, store.VMs))
+	status, err := keeper.Tend(t.Context(), cl, list(w, store.VMs), []kind.Holder{{NodeID: w.node("master").ID}})
 	stored := model.ConditionOf(cl.Conditions, model.ConditionDataDisksAttached)
 	stored.Time = 0
 	if err != nil || status != (datadisks.Status{Condition: stored}) {

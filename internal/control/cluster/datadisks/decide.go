@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -24,6 +25,8 @@ type situation struct {
 	taskStart int64
 	// rebuildStart is when the cluster began to be rebuilt from a backup, or 0.
 	rebuildStart int64
+	// generation is that of the cluster's present data.
+	generation int64
 	// nodes are the wanted nodes that need a disk.
 	nodes []node
 }
@@ -165,8 +168,22 @@ func (s situation) obstructed(n node) step {
 // replicated reports whether another node of the same group can give a node its data.
 func (s situation) replicated(n node) bool {
 	return slices.ContainsFunc(s.nodes, func(other node) bool {
-		return other.vm.Pool == n.vm.Pool && other.attached() && !other.hostSilent
+		return other.vm.Pool == n.vm.Pool && s.holdsData(other) && !other.hostSilent
 	})
+}
+
+func (s situation) holdsData(n node) bool {
+	return n.attached() && n.disk.HasData() && n.disk.Data.Generation == s.generation
+}
+
+// healthyCopies returns the ids of the disks from which healthy nodes serve the cluster's present data.
+func (s situation) healthyCopies(holders []kind.Holder) (ids []string) {
+	for _, n := range s.nodes {
+		if s.holdsData(n) && !n.hostSilent && slices.Contains(holders, kind.Holder{NodeID: n.vm.ID, Healthy: true}) {
+			ids = append(ids, n.disk.ID)
+		}
+	}
+	return ids
 }
 
 func (s situation) since(t int64) time.Duration { return time.Duration(s.now-t) * time.Millisecond }

@@ -36,6 +36,12 @@ func TestNext(t *testing.T) {
 		{"a lost host and a peer of another group", func(s *situation, n *node) {
 			s.nodes[0].vm.Pool, n.obstacle = "workers", silentFor(lostAfter)
 		}, none, model.CodeHostUnreachable},
+		{"a lost host and a peer that has never served", func(s *situation, n *node) {
+			s.nodes[0].disk.Data.Empty, n.obstacle = true, silentFor(lostAfter)
+		}, none, model.CodeHostUnreachable},
+		{"a lost host and a peer with data from before a restore", func(s *situation, n *node) {
+			s.generation, n.obstacle = 1, silentFor(lostAfter)
+		}, none, model.CodeHostUnreachable},
 		{"a new orphan", func(_ *situation, n *node) { n.obstacle = &obstacle{since: ago(lostAfter)} }, none, ""},
 		{"an orphan that stays", func(_ *situation, n *node) { n.obstacle = &obstacle{since: ago(heldFor)} }, none, model.CodeStateError},
 		{"a disk that is gone", func(_ *situation, n *node) { n.attaching = failed(model.CodeDiskNotFound, 0) }, create, ""},

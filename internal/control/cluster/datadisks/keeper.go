@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
 	"github.com/pleiad/pleiad/internal/quota"
@@ -28,9 +29,9 @@ type Keeper struct {
 	Ledger *ledger.Ledger
 }
 
-// Tend starts whatever the data disks of a cluster need next. nodes are all its VMs.
-func (k *Keeper) Tend(ctx context.Context, cl *model.Cluster, nodes []*model.VM) (Status, error) {
-	all, err := ofCluster(k.Store, cl.ID)
+// Tend starts whatever the data disks of a cluster need next. nodes are all its VMs, and holders come from its kind.
+func (k *Keeper) Tend(ctx context.Context, cl *model.Cluster, nodes []*model.VM, holders []kind.Holder) (Status, error) {
+	cl, all, err := k.record(ctx, cl, nodes, holders)
 	if err != nil || len(all) == 0 && !slices.ContainsFunc(nodes, func(v *model.VM) bool { return needsDisk(cl, v) }) {
 		return Status{}, err
 	}
@@ -38,9 +39,11 @@ func (k *Keeper) Tend(ctx context.Context, cl *model.Cluster, nodes []*model.VM)
 	if err != nil {
 		return Status{}, err
 	}
+
+	copies := s.healthyCopies(holders)
 	steps := make([]step, len(s.nodes))
 	for i, n := range s.nodes {
-		if steps[i], err = k.take(ctx, cl, n, s.next(n)); err != nil {
+		if steps[i], err = k.take(ctx, cl, n, s.next(n), copies); err != nil {
 			return Status{}, err
 		}
 	}
@@ -53,7 +56,7 @@ func (k *Keeper) Tend(ctx context.Context, cl *model.Cluster, nodes []*model.VM)
 		if d.Deleting || len(d.VMs) > 0 {
 			continue
 		}
-		if err := k.UpdateLedgers(ctx, func(tx *store.Tx) error { return k.dismiss(tx, d) }); err != nil && !isTransient(err) {
+		if err := k.UpdateLedgers(ctx, func(tx *store.Tx) error { return k.dismiss(tx, d, copies) }); err != nil && !isTransient(err) {
 			return Status{}, err
 		}
 	}
@@ -61,12 +64,12 @@ func (k *Keeper) Tend(ctx context.Context, cl *model.Cluster, nodes []*model.VM)
 }
 
 // take carries out a step, and turns a refusal into its trouble.
-func (k *Keeper) take(ctx context.Context, cl *model.Cluster, n node, st step) (step, error) {
+func (k *Keeper) take(ctx context.Context, cl *model.Cluster, n node, st step, copies []string) (step, error) {
 	var err error
 	switch st.action {
 	case none:
 	case create:
-		err = k.create(ctx, cl, n, st.loss)
+		err = k.create(ctx, cl, n, disks.Reason{Text: st.loss, HealthyCopies: copies})
 	case attach:
 		service := vms.Service{Base: k.Base, Writer: k.Writer, Ledger: k.Ledger}
 		_, err = service.Attach(ctx, cl.ID, n.vm.ID, model.VMDiskOperation{DiskID: n.disk.ID, Arguments: map[string]string{"path": n.vm.DataDisk.Path}})
@@ -86,8 +89,8 @@ func isTransient(err error) bool {
 }
 
 // create gives a node a blank disk. If the node had another one, the new disk inherits its quota.
-// loss, if any, is for the cluster's history.
-func (k *Keeper) create(ctx context.Context, cl *model.Cluster, n node, loss string) error {
+// The reason has a text if that other disk has been in use.
+func (k *Keeper) create(ctx context.Context, cl *model.Cluster, n node, loss disks.Reason) error {
 	p, err := store.Lookup(k.Store, store.Projects, cl.ProjectID, model.CodeProjectNotFound)
 	if err != nil {
 		return err
@@ -104,15 +107,15 @@ func (k *Keeper) create(ctx context.Context, cl *model.Cluster, n node, loss str
 			if err != nil {
 				return err
 			}
-			cost, err := k.pay(tx, cl, n)
+			cost, err := k.pay(tx, cl, n, loss)
 			if err != nil {
 				return err
 			}
 			if err := k.Ledger.TakeCapacity(tx, places); err != nil {
 				return err
 			}
-			if loss != "" {
-				if err := history.NoteNode(tx, &vm, vm.Name+" gets an empty data disk: "+loss, k.Now()); err != nil {
+			if loss.Text != "" {
+				if err := history.NoteNode(tx, &vm, vm.Name+" gets an empty data disk: "+loss.Text, k.Now()); err != nil {
 					return err
 				}
 			}
@@ -142,8 +145,8 @@ func checkCurrent(tx *store.Tx, n node) (*model.Cluster, error) {
 	return cl, nil
 }
 
-// pay finds the quota for a node's new disk. It deletes the node's previous disk, or else charges the project.
-func (k *Keeper) pay(tx *store.Tx, cl *model.Cluster, n node) ([]model.QuotaLineItem, error) {
+// pay finds the quota for a node's new disk. It gives up the node's previous disk, or else charges the project.
+func (k *Keeper) pay(tx *store.Tx, cl *model.Cluster, n node, why disks.Reason) ([]model.QuotaLineItem, error) {
 	if n.disk == nil {
 		cost, err := costOf(tx, n.vm.DataDisk.SizeGB)
 		if err != nil {
@@ -157,8 +160,10 @@ func (k *Keeper) pay(tx *store.Tx, cl *model.Cluster, n node) ([]model.QuotaLine
 	}
 	cost := old.Cost
 	old.Cost = []model.QuotaLineItem{}
-	return cost, disks.Discard(tx, k.Base, old)
+	return cost, k.gate().GiveUp(tx, cl, old, why)
 }
+
+func (k *Keeper) gate() disks.Gate { return disks.Gate{Base: k.Base, Ledger: k.Ledger} }
 
 func charge(tx *store.Tx, projectID string, cost quota.Set) error {
 	p, err := store.Projects.Get(tx, projectID)
@@ -171,9 +176,9 @@ func charge(tx *store.Tx, projectID string, cost quota.Set) error {
 	return store.Projects.Put(tx, p)
 }
 
-// dismiss deletes a disk whose node is gone. If the node exists, but its role has no disk in the
+// dismiss gives up a disk whose node is gone. If the node exists, but its role has no disk in the
 // cluster's new image, the project keeps the data.
-func (k *Keeper) dismiss(tx *store.Tx, was *model.Disk) error {
+func (k *Keeper) dismiss(tx *store.Tx, was *model.Disk, copies []string) error {
 	d, err := store.Lookup(tx, store.Disks, was.ID, model.CodeDiskNotFound)
 	if err != nil {
 		return err
@@ -189,7 +194,7 @@ func (k *Keeper) dismiss(tx *store.Tx, was *model.Disk) error {
 	vm, err := store.VMs.Get(tx, d.NodeID)
 	switch {
 	case errors.Is(err, store.ErrNotFound):
-		return disks.Discard(tx, k.Base, d)
+		return k.gate().GiveUp(tx, cl, d, disks.Reason{Text: "its node was removed", HealthyCopies: copies})
 	case err != nil:
 		return err
 	case vm.DataDisk.SizeGB > 0:

@@ -11,7 +11,7 @@ import (
 
 // observe collects the situation of a cluster with these VMs and data disks.
 func (k *Keeper) observe(cl *model.Cluster, vms []*model.VM, all []*model.Disk) (situation, error) {
-	s := situation{now: k.Now()}
+	s := situation{now: k.Now(), generation: cl.DataGeneration}
 	if cl.Restore.Rebuilds() {
 		s.rebuildStart = cl.Restore.StartedTime
 	}

@@ -37,7 +37,7 @@ func add(tx *store.Tx, b tasks.Base, cl *model.Cluster, node *model.VM, datastor
 		return err
 	}
 	d := &model.Disk{
-		Meta: b.NewMeta(disks.Kind, ""), State: model.DiskCreating, Blank: true, VMs: []string{},
+		Meta: b.NewMeta(disks.Kind, ""), State: model.DiskCreating, Blank: true, Data: model.DiskData{Empty: true}, VMs: []string{},
 		Flavor: flavor.Name, Cost: cost, CapacityGB: node.DataDisk.SizeGB,
 		ProjectID: cl.ProjectID, ClusterID: cl.ID, ClusterName: cl.Name, NodeID: node.ID, Claim: claim(cl, node),
 	}

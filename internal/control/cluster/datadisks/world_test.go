@@ -56,6 +56,8 @@ func (k database) Decide(v kind.View) kind.Decision {
 			replace = append(replace, kind.Replacement{NodeID: n.VM.ID, Why: "the test wants it"})
 		case attachedTo(n.VM) == nil || n.Report == nil:
 			d.Ready = false
+		default:
+			d.Holders = append(d.Holders, kind.Holder{NodeID: n.VM.ID, Healthy: true})
 		}
 	}
 	if d.Ready && len(replace) > 0 {

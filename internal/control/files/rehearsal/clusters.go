@@ -23,7 +23,7 @@ func (w *World) settleCluster(ctx context.Context, id string) error {
 		}
 	}
 	if cl.State == model.ClusterPendingDelete {
-		if _, err := disks.ReleaseVolumes(ctx, w.Base, w.Writer, cl); err != nil {
+		if _, err := (disks.Gate{Base: w.Base, Ledger: w.Ledger}).ReleaseVolumes(ctx, w.Writer, cl); err != nil {
 			return err
 		}
 	}

@@ -53,7 +53,7 @@ func dataDiskError(d *model.Disk) error {
 // the protection that it has from a former cluster.
 func (s *Service) AssignDisk(ctx context.Context, id string, op model.DiskAssignOperation) (*model.Task, error) {
 	task := s.CompletedTask(opAssign, model.Entity{ID: id, Kind: Kind})
-	return task, s.Update(ctx, func(tx *store.Tx) error {
+	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 		d, err := store.Lookup(tx, store.Disks, id, model.CodeDiskNotFound)
 		if err != nil {
 			return err
@@ -63,6 +63,9 @@ func (s *Service) AssignDisk(ctx context.Context, id string, op model.DiskAssign
 		}
 		if len(d.VMs) > 0 {
 			return StateError(d, opAssign, "it is in use").With("vm", d.VMs[0]).WithAction("detach it, or stop the pods that use it")
+		}
+		if err := TakeBack(tx, d); err != nil {
+			return err
 		}
 		d.ClusterID = op.ClusterID
 		if err := checkCluster(tx, d); err != nil {
@@ -109,8 +112,8 @@ func checkCluster(tx *store.Tx, d *model.Disk) error {
 
 // ReleaseVolumes starts deleting the volumes of a deleted cluster, or leaves them to its project.
 // It returns how many the cluster still had. The cluster's nodes must be gone.
-func ReleaseVolumes(ctx context.Context, b tasks.Base, w tasks.Writer, cl *model.Cluster) (int, error) {
-	volumes, _, err := store.Disks.List(b.Store, store.Query{Index: "clusterId", Value: cl.ID})
+func (g Gate) ReleaseVolumes(ctx context.Context, w tasks.Writer, cl *model.Cluster) (int, error) {
+	volumes, _, err := store.Disks.List(g.Store, store.Query{Index: "clusterId", Value: cl.ID})
 	for _, d := range volumes {
 		if d.Deleting {
 			continue
@@ -121,7 +124,7 @@ func ReleaseVolumes(ctx context.Context, b tasks.Base, w tasks.Writer, cl *model
 				return store.IgnoreNotFound(err)
 			}
 			if cl.DeleteVolumes || cl.Warm || d.Blank {
-				return Discard(tx, b, d)
+				return g.GiveUp(tx, cl, d, Reason{Text: "its cluster was deleted"})
 			}
 			return LeaveBehind(tx, d, cl)
 		}))
@@ -134,9 +137,4 @@ func LeaveBehind(tx *store.Tx, d *model.Disk, cl *model.Cluster) error {
 	d.SetCluster(nil)
 	d.Protected, d.FormerOwners = true, policy.ClusterOwners(cl)
 	return store.Disks.Put(tx, d)
-}
-
-// Discard starts deleting a detached disk that its cluster no longer needs.
-func Discard(tx *store.Tx, b tasks.Base, d *model.Disk) error {
-	return beginDelete(tx, b, d, b.NewTask(opDelete, model.Entity{ID: d.ID, Kind: Kind}, opDelete))
 }

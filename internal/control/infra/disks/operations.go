@@ -67,9 +67,16 @@ func beginDelete(tx *store.Tx, b tasks.Base, d *model.Disk, task *model.Task) er
 	case len(d.VMs) > 0:
 		return StateError(d, opDelete, "it is attached to a VM").With("vm", d.VMs[0]).WithAction("detach it first")
 	}
-	if err := cmp.Or(checkNotCopied(tx, d), tasks.SetProject(tx, task, d.ProjectID)); err != nil {
+	if err := checkNotCopied(tx, d); err != nil {
 		return err
 	}
+
+	err := tasks.SetProject(tx, task, d.ProjectID)
+	outlivedProject := d.IsSetAside() && errors.Is(err, model.ErrorOf(model.CodeProjectNotFound))
+	if err != nil && !outlivedProject {
+		return err
+	}
+
 	d.Deleting = true
 	cause := model.Errorf(model.CodeConcurrentTask, "the disk is being deleted").With("task", task.ID)
 	return errors.Join(b.EndOpen(tx, d.ID, opCreate, cause), b.EndOpen(tx, d.ID, opResize, cause), store.Disks.Put(tx, d), store.Tasks.Put(tx, task))

@@ -37,6 +37,8 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 	reconcile.Follow(w, store.Disks, func(e store.Event[model.Disk]) {
 		switch {
 		case e.New == nil:
+		case e.New.IsSetAside() && e.Old != nil && !e.Old.IsSetAside():
+			w.Wake(e.ID)
 		case e.Old == nil || e.Old.State != e.New.State || e.New.GrowingFromGB > 0 && len(e.New.Conditions) == 0:
 			w.Wake(e.ID)
 		case e.New.Deleting && !e.Old.Deleting:
@@ -53,7 +55,7 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 			r.Log.Error("cannot list disks", "error", err)
 		}
 		for _, d := range disks {
-			if d.Deleting || d.State == model.DiskCreating || d.GrowingFromGB > 0 {
+			if d.Deleting || d.State == model.DiskCreating || d.GrowingFromGB > 0 || d.IsSetAside() {
 				w.Restart(d.ID)
 			}
 		}
@@ -75,6 +77,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		err = r.create(ctx, w, d)
 	case d.GrowingFromGB > 0:
 		err = r.grow(ctx, w, d)
+	case hasExpired(r.Store, d, r.Now()):
+		return 0, w.Update(ctx, func(tx *store.Tx) error { return r.expire(tx, id) })
+	case d.IsSetAside():
+		return time.Hour, nil
 	}
 	if hosts.Failed(err) {
 		w.Wake(hosts.Noun, d.HostID) // check whether the whole host is down

@@ -35,6 +35,9 @@ func (s *Service) Resize(ctx context.Context, clusterID, id string, capacityGB i
 		if err != nil {
 			return err
 		}
+		if err := TakeBack(tx, d); err != nil {
+			return err
+		}
 		return beginResize(tx, s.Ledger, d, capacityGB, task)
 	})
 }

@@ -145,7 +145,7 @@ func (r *Reconciler) evacuate(ctx context.Context, w tasks.Writer, id string) (e
 	}
 	on := store.Query{Index: "hostId", Value: id}
 	vms, err1 := Occupants(r.Store, id)
-	disks, _, err2 := store.Disks.List(r.Store, on)
+	disks, err2 := ledger.DisksInUse(r.Store, on)
 	left, _, err3 := store.Disks.List(r.Store, store.Query{Index: "left", Value: id})
 	orphans, err4 := store.Orphans.Count(r.Store, on)
 	if err := errors.Join(err1, err2, err3, err4); err != nil {
@@ -159,12 +159,12 @@ func (r *Reconciler) evacuate(ctx context.Context, w tasks.Writer, id string) (e
 		}
 		vms, err1 := countOccupants(tx, id)
 		orphans, err2 := store.Orphans.Count(tx, on)
-		disks, err3 := store.Disks.Count(tx, on)
+		disks, err3 := ledger.DisksInUse(tx, on)
 		left, err4 := store.Disks.Count(tx, store.Query{Index: "left", Value: id})
 		if err := errors.Join(err1, err2, err3, err4); err != nil {
 			return err
 		}
-		if vms+orphans+disks+left > 0 {
+		if vms+orphans+len(disks)+left > 0 {
 			return r.ChangeOpen(tx, id, opEnterMaintenance, func(t *model.Task) {
 				tasks.SetStep(t, stepEvacuate, model.TaskStarted, progress, nil, r.Now())
 			})

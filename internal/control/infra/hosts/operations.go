@@ -244,10 +244,10 @@ func checkEmpty(r store.Reader, id string) error {
 		return model.Errorf(model.CodeStateError, "the host is the gateway of %s", model.Count(n, "subnet")).
 			With("id", id).WithAction("move each with 'pleiad subnet update SUBNET --host HOST', or delete it")
 	}
-	if n, err := store.Disks.Count(r, store.Query{Index: "hostId", Value: id}); err != nil {
+	if disks, err := ledger.DisksInUse(r, store.Query{Index: "hostId", Value: id}); err != nil {
 		return err
-	} else if n > 0 {
-		return tasks.NotEmpty("host", h.Meta, model.Count(n, "persistent disk"))
+	} else if len(disks) > 0 {
+		return tasks.NotEmpty("host", h.Meta, model.Count(len(disks), "persistent disk"))
 	}
 	return nil
 }

@@ -62,6 +62,9 @@ func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperat
 	if err := disks.CheckWritable(tx, d, opAttachDisk); err != nil {
 		return err
 	}
+	if err := disks.TakeBack(tx, d); err != nil {
+		return err
+	}
 	at := model.AttachedDisk{ID: d.ID, Name: d.Name, Kind: model.FlavorPersistentDisk, Flavor: d.Flavor,
 		State: model.DiskDetached, CapacityGB: d.CapacityGB, Path: defaultPath(d.Name)}
 	if p := op.Arguments["path"]; p != "" {

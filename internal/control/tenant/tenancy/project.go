@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/quota"
@@ -175,14 +176,14 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		in := store.Query{Index: "projectId", Value: id}
 		clusters, err1 := store.Clusters.Count(tx, in)
 		vms, err2 := store.VMs.Count(tx, in)
-		disks, err3 := store.Disks.Count(tx, in)
+		disks, err3 := ledger.DisksInUse(tx, in)
 		images, err4 := store.Images.Count(tx, in)
 		accounts, err5 := store.ServiceAccounts.Count(tx, in)
 		if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
 			return err
 		}
-		if clusters+vms+disks > 0 {
-			return tasks.NotEmpty("project", p.Meta, fmt.Sprintf("%s, %s and %s", model.Count(clusters, "cluster"), model.Count(vms, "VM"), model.Count(disks, "disk")))
+		if clusters+vms+len(disks) > 0 {
+			return tasks.NotEmpty("project", p.Meta, fmt.Sprintf("%s, %s and %s", model.Count(clusters, "cluster"), model.Count(vms, "VM"), model.Count(len(disks), "disk")))
 		}
 		if images+accounts > 0 {
 			return tasks.NotEmpty("project", p.Meta, model.Count(images, "image")+" and "+model.Count(accounts, "service account"))
