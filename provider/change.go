@@ -53,6 +53,15 @@ func (n noun) soundPlan(ctx context.Context, a attributes, mode api.FileMode) (*
 	return c, err
 }
 
+// forget removes the server's record of a resource, and leaves its object as it is.
+func (n noun) forget(ctx context.Context, state attributes) error {
+	c, err := n.soundPlan(ctx, state, api.ModeForget)
+	if err != nil {
+		return err
+	}
+	return c.run(ctx, n.client)
+}
+
 func remarks(all []api.Remark) string {
 	lines := make([]string, len(all))
 	for i, r := range all {

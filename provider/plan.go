@@ -3,7 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	api "github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/manifest/local"
 )
@@ -26,10 +25,13 @@ type planning struct {
 }
 
 func (r objectResource) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
+	p := planning{objectResource: r, state: attributesOf(req.State.Raw), resp: resp}
 	if req.Plan.Raw.IsNull() {
+		p.previewDestruction(ctx)
 		return
 	}
-	p := planning{r, attributesOf(req.State.Raw), r.wanted(req.Plan, req.Config), resp}
+
+	p.plan = r.wanted(req.Plan, req.Config)
 	if !report(&resp.Diagnostics, "Cannot plan the "+r.kind.Noun(), p.complete(ctx, attributesOf(req.Config.Raw))) {
 		maps.Copy(p.plan, r.only(attributes{}, isSecret))
 		resp.Plan.Raw = p.plan.object(req.Plan.Raw.Type())
@@ -44,17 +46,60 @@ func (p planning) complete(ctx context.Context, config attributes) error {
 	if err != nil {
 		return err
 	}
+
 	if len(p.state) > 0 {
 		p.keepOutputs()
-		err = p.decideReplacement(ctx)
+		p.noteVolumes(p.state)
+		if err := p.decideReplacement(ctx); err != nil {
+			return err
+		}
+		p.decideRenaming(key)
 	} else if len(p.unknown(identifies)) == 0 {
 		p.plan[attrID] = idOf(key) // so the resources that name this one can be planned in full
 		p.coming.Store(key.Folded(), true)
 	}
-	if err != nil || len(p.unknown(func(*manifest.Field) bool { return true })) > 0 {
+
+	if err := p.checkVolumes(key); err != nil {
 		return err
 	}
 	return p.preview(ctx, key)
+}
+
+func (p planning) replaces() bool { return len(p.resp.RequiresReplace) > 0 }
+
+// decideRenaming lets the resources that name a subnet know that they keep it.
+func (p planning) decideRenaming(key manifest.Key) {
+	switch {
+	case p.kind != manifest.KindSubnet || p.replaces():
+	case !p.plan[attrName].IsKnown():
+		p.plan[attrID] = unknownText
+	case p.renames(p.state, p.plan):
+		p.plan[attrID] = idOf(key)
+		p.renaming.Store(strings.ToLower(key.Name), p.state.text(attrName))
+	}
+}
+
+// noteVolumes remembers what the deletion of a cluster would do, because Terraform plans the successor of a tainted
+// or replaced resource without its state.
+func (n noun) noteVolumes(state attributes) {
+	if as[bool](state[attrDeleteVolumes]) {
+		n.deletingVolumes.Store(strings.ToLower(state.text(attrID)), true)
+	}
+}
+
+// checkVolumes refuses a replacement that would delete volumes against the configuration. Terraform carries a
+// deletion out with the values of the state.
+func (p planning) checkVolumes(key manifest.Key) error {
+	_, deletes := p.deletingVolumes.Load(strings.ToLower(key.Path()))
+	if len(p.state) > 0 {
+		deletes = p.replaces() && as[bool](p.state[attrDeleteVolumes])
+	}
+
+	if p.kind != manifest.KindCluster || !deletes || as[bool](p.plan[attrDeleteVolumes]) {
+		return nil
+	}
+	return errors.New(`it would be replaced, and its volumes deleted, because it was last applied with delete_volumes = true; ` +
+		`to keep them, apply delete_volumes = false by itself first, after "untaint" if it is tainted`)
 }
 
 // unknown returns the names of some fields whose values depend on resources that are not applied yet.
@@ -90,7 +135,7 @@ func (p planning) keepOutputs() {
 func (p planning) decideReplacement(ctx context.Context) error {
 	decisive := func(f *manifest.Field) bool { return f.Identifies || f.Fixed }
 	assumed := p.only(p.state, func(f *manifest.Field) bool { return f.Required })
-	maps.Copy(assumed, p.only(p.plan, decisive))
+	maps.Copy(assumed, p.only(p.inPresentNames(p.state, p.plan), decisive))
 	for _, name := range p.unknown(decisive) {
 		assumed[name] = p.state[name]
 		p.resp.Diagnostics.AddAttributeWarning(path.Root(name), "The plan assumes that "+name+" stays the same",
@@ -129,44 +174,3 @@ func (p planning) replaceFor(names ...string) {
 	}
 }
 
-// preview shows the server's own plan in warnings, which is the only free text that Terraform's plans have.
-func (p planning) preview(ctx context.Context, key manifest.Key) error {
-	c, err := p.noun.plan(ctx, p.plan, "")
-	if err != nil {
-		return err
-	}
-	if len(c.Plan.Problems) > 0 {
-		return p.judge(key, c.Plan.Problems)
-	}
-	if len(c.Plan.Warnings) > 0 {
-		p.resp.Diagnostics.AddWarning("About "+key.String(), remarks(c.Plan.Warnings))
-	}
-	if len(p.state) == 0 || len(c.Steps) == 0 || c.Action == api.ActionCreate {
-		return nil
-	}
-	p.plan[attrAppliedAt] = unknownText
-	steps := make([]string, len(c.Steps))
-	for i, step := range c.Steps {
-		steps[i] = notation.Step(step)
-	}
-	p.resp.Diagnostics.AddWarning("Steps for "+key.String(), strings.Join(steps, "\n"))
-	return nil
-}
-
-// judge only warns of most problems, because other resources of the same plan may remove their cause, such as by
-// raising a quota. But no data must be destroyed for a successor that the server refuses.
-func (p planning) judge(key manifest.Key, problems []api.Remark) error {
-	awaitsAnother := slices.ContainsFunc(problems, func(r api.Remark) bool {
-		_, coming := p.coming.Load(r.Cause.Data[manifest.MissingKey])
-		return coming
-	})
-	hasData := p.kind == manifest.KindCluster || p.kind == manifest.KindVM || p.kind == manifest.KindDisk
-	switch {
-	case awaitsAnother: // the server can say nothing useful yet
-	case hasData && len(p.resp.RequiresReplace) > 0:
-		return fmt.Errorf("it would be replaced, but the server refuses that; if another change removes the cause, apply it first with -target\n\n%s", remarks(problems))
-	default:
-		p.resp.Diagnostics.AddWarning("The server would refuse "+key.String()+" now", remarks(problems)+"\n\nThe apply fails unless its other changes remove the cause.")
-	}
-	return nil
-}

@@ -32,8 +32,17 @@ import (
 type pleiad struct {
 	// client is nil until Configure, which precedes all calls that need the server.
 	client *client.Client
-	// coming has the folded keys of the objects that the plan creates, as far as it has got.
+
+	// The other fields have what the run has learned so far. Terraform asks about a resource after those that it refers to.
+
+	// coming has the folded keys of the objects that the plan creates, and whether the server accepts each.
 	coming sync.Map
+	// renaming has the present names of subnets, by the names in lower case that the plan gives them.
+	renaming sync.Map
+	// deletingVolumes has the paths in lower case of the clusters whose states have delete_volumes.
+	deletingVolumes sync.Map
+	// gone has the ids of the objects that are known to be deleted.
+	gone sync.Map
 }
 
 func (*pleiad) Metadata(_ context.Context, _ provider.MetadataRequest, resp *provider.MetadataResponse) {

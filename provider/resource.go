@@ -62,7 +62,7 @@ func (r objectResource) Create(ctx context.Context, req resource.CreateRequest, 
 	limited, cancel := withTimeout(ctx, req.Plan.Raw, "create")
 	defer cancel()
 	summary := "Cannot create the " + r.kind.Noun()
-	c, err := r.soundPlan(limited, r.wanted(req.Plan, req.Config), "")
+	c, err := r.soundPlan(limited, r.inPresentNames(nil, r.wanted(req.Plan, req.Config)), "")
 	if err == nil && c.Action != api.ActionCreate && !r.isSetting() {
 		err = fmt.Errorf("it exists already; choose another name, or import it with the id %q", c.document.Key().Path())
 	}
@@ -71,70 +71,104 @@ func (r objectResource) Create(ctx context.Context, req resource.CreateRequest, 
 	}
 	// An object that has failed is in the state too, so that it can be destroyed.
 	if failed := report(&resp.Diagnostics, summary, c.run(limited, r.client)); !failed || c.ObjectID != "" {
-		resp.State.Raw = r.result(ctx, req.Plan.Raw, c, &resp.Diagnostics)
+		resp.State.Raw = r.result(ctx, req.Plan.Raw, c.ObjectID, resp.Private, &resp.Diagnostics)
 	}
 }
 
 func (r objectResource) Update(ctx context.Context, req resource.UpdateRequest, resp *resource.UpdateResponse) {
 	limited, cancel := withTimeout(ctx, req.Plan.Raw, "update")
 	defer cancel()
-	summary, id := "Cannot update the "+r.kind.Noun(), attributesOf(req.State.Raw).text(attrObjectID)
-	c, err := r.soundPlan(limited, r.wanted(req.Plan, req.Config), "")
-	if err == nil && (c.Action == api.ActionReplace || c.Action != "" && c.ObjectID != id) {
-		err = errors.New("it has been deleted or replaced since the plan; plan again")
-	}
-	if report(&resp.Diagnostics, summary, err) {
-		return
-	}
-	if c.ObjectID = id; !report(&resp.Diagnostics, summary, c.run(limited, r.client)) {
-		resp.State.Raw = r.result(ctx, req.Plan.Raw, c, &resp.Diagnostics)
+
+	id, err := r.update(limited, attributesOf(req.State.Raw), r.wanted(req.Plan, req.Config), req.Private)
+	if !report(&resp.Diagnostics, "Cannot update the "+r.kind.Noun(), err) {
+		resp.State.Raw = r.result(ctx, req.Plan.Raw, id, resp.Private, &resp.Diagnostics)
 	}
 }
 
-// result returns the state after a change: its plan, with values for what that has left unknown.
-func (r objectResource) result(ctx context.Context, plan tftypes.Value, c *change, diags *diag.Diagnostics) tftypes.Value {
-	state := attributes{attrID: idOf(c.document.Key()), attrObjectID: text(c.ObjectID), attrAppliedAt: text(time.Now().UTC().Format(time.RFC3339))}
-	if err := r.readOutputs(ctx, state); err != nil { // an error would taint an object that works
-		diags.AddWarning("Cannot read the "+r.kind.Noun(), err.Error())
+// update returns the object's id, which is another one if an image has new content.
+func (r objectResource) update(ctx context.Context, state, plan attributes, private privateState) (string, error) {
+	c, err := r.soundPlan(ctx, r.inPresentNames(state, plan), "")
+	if err != nil {
+		return "", err
 	}
+
+	id := state.text(attrObjectID)
+	if c.Action == api.ActionReplace || c.Action != "" && c.ObjectID != id {
+		return "", errors.New("it has been deleted or replaced since the plan; plan again")
+	}
+	if err := r.checkReviewed(ctx, c, state, private); err != nil {
+		return "", err
+	}
+
+	c.ObjectID = id
+	if err := c.run(ctx, r.client); err != nil || !r.renames(state, plan) {
+		return c.ObjectID, err
+	}
+	return id, r.rename(ctx, state, plan)
+}
+
+// result returns the state after a change: its plan, with values for what that has left unknown.
+func (r objectResource) result(ctx context.Context, plan tftypes.Value, id string, private privateState, diags *diag.Diagnostics) tftypes.Value {
+	key, err := r.key(attributesOf(plan))
+	state := attributes{attrID: idOf(key), attrObjectID: text(id), attrAppliedAt: text(time.Now().UTC().Format(time.RFC3339))}
+	err = errors.Join(err, r.readOutputs(ctx, state))
 	for name, planned := range attributesOf(plan) {
 		if planned.IsKnown() {
 			state[name] = planned
 		}
 	}
+	if err != nil { // an error would taint an object that works
+		diags.AddWarning("Cannot read the "+r.kind.Noun(), err.Error())
+	}
+
+	comparison, _ := r.plan(ctx, state, api.ModeCompare) // only a plan without a refresh would miss it
+	diags.Append(noteSeen(ctx, private, comparison)...)
 	return state.object(plan.Type())
 }
 
 func (r objectResource) Delete(ctx context.Context, req resource.DeleteRequest, resp *resource.DeleteResponse) {
 	ctx, cancel := withTimeout(ctx, req.State.Raw, "delete")
 	defer cancel()
-	state := attributesOf(req.State.Raw)
-	c, err := r.soundPlan(ctx, state, api.ModeDelete)
-	if err == nil && (c.ObjectID == "" || c.ObjectID == state.text(attrObjectID)) { // otherwise another object has taken its name
-		err = c.run(ctx, r.client)
+	report(&resp.Diagnostics, "Cannot delete the "+r.kind.Noun(), r.delete(ctx, attributesOf(req.State.Raw)))
+}
+
+func (r objectResource) delete(ctx context.Context, state attributes) error {
+	c, err := r.planOwn(ctx, state, api.ModeDelete)
+	if errors.Is(err, errGone) {
+		c, err = r.soundPlan(ctx, state, api.ModeDelete)
+		if c != nil && c.Action != api.ActionRelease { // another object has its name, and its record
+			return nil
+		}
 	}
-	report(&resp.Diagnostics, "Cannot delete the "+r.kind.Noun(), err)
+	if err != nil {
+		return err
+	}
+	return c.run(ctx, r.client)
 }
 
 func (r objectResource) Read(ctx context.Context, req resource.ReadRequest, resp *resource.ReadResponse) {
 	state := attributesOf(req.State.Raw)
-	c, err := r.soundPlan(ctx, state, api.ModeCompare)
+	c, err := r.planOwn(ctx, state, api.ModeCompare)
 	switch {
+	case errors.Is(err, errGone), err == nil && c.Action == api.ActionCreate:
+		resp.State.RemoveResource(ctx)
+		return
 	case c == nil:
 	case err != nil:
 		err = r.reload(ctx, state, c.document.Key(), req.State.Raw.Type())
-	case c.Action == api.ActionCreate:
-		resp.State.RemoveResource(ctx)
-		return
 	default:
 		err = r.takeDifferences(state, c)
 	}
 	if err == nil {
 		err = r.readOutputs(ctx, state)
 	}
-	if !report(&resp.Diagnostics, "Cannot read the "+r.kind.Noun(), err) {
-		resp.State.Raw = state.object(req.State.Raw.Type())
+	if report(&resp.Diagnostics, "Cannot read the "+r.kind.Noun(), err) {
+		return
 	}
+
+	r.noteVolumes(state)
+	resp.Diagnostics.Append(noteSeen(ctx, resp.Private, c)...)
+	resp.State.Raw = state.object(req.State.Raw.Type())
 }
 
 // takeDifferences changes a state only where the server has found that the object differs from it.

@@ -16,8 +16,13 @@ const (
 	attrAppliedAt = "applied_at"
 )
 
-// attrSHA256 is the only field that the provider fills in.
-const attrSHA256 = "sha256"
+// These are fields of documents.
+const (
+	attrName          = "name"
+	attrDeleteVolumes = "delete_volumes"
+	// attrSHA256 is the only one that the provider fills in.
+	attrSHA256 = "sha256"
+)
 
 var secretType = reflect.TypeFor[manifest.Secret]()
 

@@ -70,6 +70,15 @@ func newSite(t *testing.T, files ...string) *site {
 	return s
 }
 
+// as returns an empty workspace of another user.
+func (s *site) as(user string) *site {
+	other := *s
+	other.Workspace = tofutest.New(s.world.T, os.Getenv("PLEIAD_PROVIDER"))
+	other.Env = append(other.Env, "PLEIAD_CONFIG="+filepath.Join(s.Dir, "context.json"), "PLEIAD_TOKEN="+user)
+	other.Write("provider.tf", tofutest.Requirement)
+	return &other
+}
+
 func (s *site) edit(name, old, text string) {
 	s.world.T.Helper()
 	if !strings.Contains(s.Read(name), old) {
