@@ -15,7 +15,24 @@ type FileSet struct {
 	// Values: prune, delete, compare, forget.
 	Mode FileMode `json:"mode,omitempty"`
 	// Also compare the VMs of these objects with what their hosts have.
-	AskHosts bool `json:"askHosts,omitempty"`
+	AskHosts bool        `json:"askHosts,omitempty"`
+	Layout   *FileLayout `json:"layout,omitempty"`
+}
+
+// FileLayout says where the documents of a set come from.
+type FileLayout struct {
+	// The file of each document, relative to a folder that stays the same for the set.
+	Files []string `json:"files"`
+	// Whether the set's name only comes from the place of its files, where other files may be at another time.
+	Unnamed bool `json:"unnamed,omitempty"`
+}
+
+// Origin is where the document of an object comes from.
+type Origin struct {
+	// From the set's layout.
+	File string `json:"file,omitempty"`
+	// Tells apart sets that have the same name, and have never shared an object.
+	Family string `json:"family,omitempty"`
 }
 
 // FileMode says what a plan is for.
@@ -62,6 +79,8 @@ type ObjectChange struct {
 	Steps       []PlanStep   `json:"steps,omitempty"`
 	// What has changed since the last apply, and who has changed it.
 	Drift []string `json:"drift,omitempty"`
+	// For an object that has left the set, that of the last apply.
+	Origin Origin `json:"origin,omitzero"`
 }
 
 // ChangeAction sums up an ObjectChange.
@@ -158,6 +177,8 @@ type StepSpec struct {
 	Approved []string `json:"approved,omitempty"`
 	// Task of the upload that the previous answer has asked for.
 	UploadTaskID string `json:"uploadTaskId,omitempty"`
+	// From the plan.
+	Origin Origin `json:"origin,omitzero"`
 }
 
 // StepResult is the step that has started.

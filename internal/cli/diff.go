@@ -63,16 +63,42 @@ func (f *fileFlags) plan(ctx context.Context, s *session, api *client.Client) (*
 		p.request.Mode = types.ModeForget
 	}
 	p.request.AskHosts = f.askHosts
-	if p.FilePlan, err = api.Files.Plan(ctx, p.request); err != nil {
+	if err := p.ask(ctx, api); err != nil {
 		return nil, err
 	}
 	if err := p.problems(); err != nil {
 		return nil, err
 	}
-	for _, warning := range p.Warnings {
-		_, _ = fmt.Fprintln(s.env.Stderr, "Warning:", p.remark(warning))
+	for _, warning := range p.warnings() {
+		_, _ = fmt.Fprintln(s.env.Stderr, "Warning:", warning)
 	}
 	return p, nil
+}
+
+// ask gets the plan, also from a server that is too old to know layouts.
+func (p *filePlan) ask(ctx context.Context, api *client.Client) (err error) {
+	p.FilePlan, err = api.Files.Plan(ctx, p.request)
+	if err != nil && strings.Contains(err.Error(), "layout is not a known field") {
+		p.request.Layout = nil
+		p.FilePlan, err = api.Files.Plan(ctx, p.request)
+	}
+	return err
+}
+
+func isPruned(c types.ObjectChange) bool { return c.Document == nil && c.Action == types.ActionDelete }
+
+func (p *filePlan) warnings() (all []string) {
+	for _, warning := range p.files.Warnings() {
+		all = append(all, printable(warning))
+	}
+	for _, warning := range p.Warnings {
+		all = append(all, p.remark(warning))
+	}
+
+	if p.files.Unnamed && slices.ContainsFunc(p.Changes, isPruned) {
+		all = append(all, "the set has no name, so --prune knows it only by its path and its objects; start new sets with a document of kind Set")
+	}
+	return all
 }
 
 // place returns the file, the line and the field that a remark is about, with a colon after each.
@@ -93,6 +119,14 @@ func (p *filePlan) problems() error {
 	for _, r := range p.Problems {
 		if r.Field == "" || !slices.ContainsFunc(p.files.Problems, func(line string) bool { return strings.HasPrefix(line, p.place(r)) }) {
 			lines = append(lines, p.remark(r))
+		}
+	}
+	for _, c := range p.Changes {
+		if !isPruned(c) {
+			continue
+		}
+		if doubt := p.files.Doubt(c.Origin.File); doubt != "" {
+			lines = append(lines, printable(c.Object+" is not pruned: "+doubt))
 		}
 	}
 	if len(lines) == 0 {

@@ -12,6 +12,20 @@ type FileSet struct {
 	Documents []string `json:"documents" maxItems:"10000" doc:"One object each, in JSON or YAML."`
 	Mode      FileMode `json:"mode,omitempty" enum:"prune,delete,compare,forget" doc:"Default: create and update the objects, and delete none."`
 	AskHosts  bool     `json:"askHosts,omitempty" doc:"Also compare the VMs of these objects with what their hosts have."`
+
+	Layout *FileLayout `json:"layout,omitempty"`
+}
+
+// FileLayout says where the documents of a set come from.
+type FileLayout struct {
+	Files   []string `json:"files" maxItems:"10000" doc:"The file of each document, relative to a folder that stays the same for the set."`
+	Unnamed bool     `json:"unnamed,omitempty" doc:"Whether the set's name only comes from the place of its files, where other files may be at another time."`
+}
+
+// Origin is where the document of an object comes from.
+type Origin struct {
+	File   string `json:"file,omitempty" maxLength:"4096" doc:"From the set's layout."`
+	Family string `json:"family,omitempty" maxLength:"64" doc:"Tells apart sets that have the same name, and have never shared an object."`
 }
 
 // FileMode says what a plan is for.
@@ -47,6 +61,8 @@ type ObjectChange struct {
 	Differences []Difference `json:"differences,omitempty"`
 	Steps       []PlanStep   `json:"steps,omitempty"`
 	Drift       []string     `json:"drift,omitempty" doc:"What has changed since the last apply, and who has changed it."`
+
+	Origin Origin `json:"origin,omitzero" doc:"For an object that has left the set, that of the last apply."`
 }
 
 // ChangeAction sums up an ObjectChange.
@@ -129,6 +145,8 @@ type StepSpec struct {
 	ObjectID     string       `json:"objectId,omitempty" maxLength:"64" doc:"From the plan, and later from the previous answer."`
 	Approved     []string     `json:"approved,omitempty" maxItems:"1000" doc:"Ids of the plan's remaining steps. Any other step is refused as stale."`
 	UploadTaskID string       `json:"uploadTaskId,omitempty" maxLength:"64" doc:"Task of the upload that the previous answer has asked for."`
+
+	Origin Origin `json:"origin,omitzero" doc:"From the plan."`
 }
 
 // StepResult is the step that has started.

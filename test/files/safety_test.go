@@ -100,7 +100,7 @@ func TestPruneDeletesOnlyWhatTheSetHasCreated(t *testing.T) {
 	s.run(0, "-n disk delete swapped")
 	s.run(0, "-n disk create --name swapped --flavor ssd --capacityGB 1")
 	s.run(0, "-n disk create --name twin --flavor ssd --capacityGB 3")
-	s.write("adopted.yaml", "")
+	s.write("adopted.yaml", "# nothing")
 	s.describe()
 	s.run(0, "apply -f DIR", "No changes")
 	for _, unconfirmed := range []string{"apply -f DIR --prune", "-n apply -f DIR --prune", "apply -f DIR --prune -o json"} {
@@ -135,8 +135,10 @@ func TestNamedSet(t *testing.T) {
 
 func TestPruneTakesAWholeInstallationApart(t *testing.T) {
 	s := newSite(t, cluster("shop", "etcdCluster: core"), cluster("core", "nodes: {etcd: 1}"), disk("data", 1), vm("box", "flavor: small, disks: data"))
-	s.write("base.yaml", "")
-	s.describe("kind: Installation")
+	s.write("settings.yaml", "kind: Installation")
+	s.apply()
+	s.write("base.yaml", "# nothing")
+	s.describe()
 	s.apply("17 to delete")
 }
 

@@ -113,7 +113,7 @@ func (s *site) write(name, content string) {
 }
 
 func (s *site) describe(documents ...string) {
-	s.write("team.yaml", strings.Join(documents, "\n---\n"))
+	s.write("team.yaml", strings.Join(documents, "\n---\n")+"\n# The end.\n")
 }
 
 // edit replaces a text in a file.

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
 	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/manifest"
@@ -38,12 +39,16 @@ type Set struct {
 	Objects []Object
 	// Problems start with a file and a line. The objects are incomplete if there are any.
 	Problems []string
+
+	coverage
 }
 
 // Object is a document, with the directory that its paths start in.
 type Object struct {
 	manifest.Source
 	Dir string
+
+	path string
 }
 
 // file is a parsed file.
@@ -51,23 +56,26 @@ type file struct {
 	path    string
 	sources []manifest.Source
 	err     error
+	// isBlank is set if it has nothing but white space.
+	isBlank bool
 }
 
 // Load reads files, and the YAML and JSON files in directories and below them.
 func (l Loader) Load(ctx context.Context, paths []string) (*Set, error) {
-	files, err := l.readAll(paths)
+	files, links, err := l.readAll(paths)
 	if err != nil {
 		return nil, err
 	}
-	s := new(Set)
+	s := &Set{coverage: coverageOf(paths, files, links)}
 	for _, f := range withoutSecrets(files) {
 		s.note(f.err)
 		for _, source := range f.sources {
 			if source.Key().Kind == manifest.KindSet {
 				s.note(s.name(source))
+				s.root = filepath.Dir(absolute(f.path))
 				continue
 			}
-			o := Object{source, filepath.Dir(f.path)}
+			o := Object{Source: source, Dir: filepath.Dir(f.path), path: f.path}
 			s.note(l.complete(ctx, o))
 			s.Objects = append(s.Objects, o)
 		}
@@ -116,41 +124,49 @@ func absolute(path string) string {
 	return full
 }
 
-// readAll reads each file once, also if several paths lead to it.
-func (l Loader) readAll(paths []string) (files []file, _ error) {
+// readAll reads each file once, also if several paths lead to it. It also returns the links that it has not followed.
+func (l Loader) readAll(paths []string) (files []file, links []string, _ error) {
 	seen := map[string]bool{}
 	for _, path := range paths {
-		names, err := filesAt(path)
+		names, skipped, err := filesAt(path)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
+
+		links = append(links, skipped...)
 		for _, name := range names {
 			if !seen[absolute(name)] {
 				seen[absolute(name)], files = true, append(files, l.read(name))
 			}
 		}
 	}
-	return files, nil
+	return files, links, nil
 }
 
-func filesAt(path string) (names []string, _ error) {
+// filesAt does not follow links to folders, which may lead to anything.
+func filesAt(path string) (names, links []string, _ error) {
 	if path == Stdin {
-		return []string{path}, nil
+		return []string{path}, nil, nil
 	}
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		return []string{path}, err
+		return []string{path}, nil, err
 	}
+
 	skipped := func(name string) bool {
 		isHidden := name != "." && strings.HasPrefix(filepath.Base(name), ".")
 		return isHidden || folderfile.IsLeftover(name) || strings.HasSuffix(name, "schema.json")
 	}
 	err := folderfile.Walk(os.DirFS(path), ".", skipped, func(name string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() && folderfile.IsYAML(name) {
-			names = append(names, filepath.Join(path, name))
+		switch full := filepath.Join(path, name); {
+		case err != nil || d.IsDir():
+		case folderfile.IsYAML(name):
+			names = append(names, full)
+		case !d.Type().IsRegular() && mayHideDocuments(full):
+			links = append(links, full)
 		}
 		return err
 	})
-	return names, err
+	return names, links, err
 }
 
 func (l Loader) read(path string) file {
@@ -164,6 +180,8 @@ func (l Loader) read(path string) file {
 	}
 	if f.err == nil {
 		f.sources, f.err = manifest.Read(path, data)
+		text, _ := input.Text(data) // Read has reported the error
+		f.isBlank = strings.TrimSpace(text) == ""
 	}
 	return f
 }
@@ -185,8 +203,10 @@ func withoutSecrets(files []file) []file {
 // Request returns the set for the server.
 func (s *Set) Request(mode types.FileMode) types.FileSet {
 	request := types.FileSet{Name: s.Name, Mode: mode, Documents: make([]string, len(s.Objects))}
+	request.Layout = &types.FileLayout{Files: make([]string, len(s.Objects)), Unnamed: s.Unnamed}
 	for i, o := range s.Objects {
 		request.Documents[i] = manifest.Encode(o.Document)
+		request.Layout.Files[i] = s.relative(o.path)
 	}
 	return request
 }

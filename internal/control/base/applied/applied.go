@@ -22,6 +22,8 @@ type Record struct {
 	Creator string `json:"creator,omitempty"`
 	User    string `json:"user"`
 	Time    int64  `json:"time"`
+	// Origin is zero if the client has not passed it on from the plan.
+	Origin model.Origin `json:"origin,omitzero"`
 	// Unfinished is set from the first operation of an apply until the object matches.
 	Unfinished bool  `json:"unfinished,omitempty"`
 	Drift      Drift `json:"drift,omitzero"`

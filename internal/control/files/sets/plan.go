@@ -48,6 +48,9 @@ func (s *Service) Plan(ctx context.Context, u User, set model.FileSet) (model.Fi
 	if err := model.ValidateName("name", set.Name); err != nil {
 		return model.FilePlan{}, err
 	}
+	if err := checkLayout(set); err != nil {
+		return model.FilePlan{}, err
+	}
 	p := &planner{set: set, user: u, view: s.view(u), plan: model.FilePlan{Changes: []model.ObjectChange{}}}
 	items := p.read()
 	if set.Mode == model.ModePrune || set.Mode == "" {
@@ -198,7 +201,8 @@ func (it *item) checkProgress(t *target, op *objects.Operation) error {
 // classify sums up a change from the object's first state. An item without an action is unchanged.
 func (p *planner) classify(it *item, t *target, first *objects.Operation) {
 	it.ObjectID, it.Differences, it.Action = t.Entity.ID, t.Changed, ""
-	remembered := t.record.Document == it.public && t.record.Set == p.set.Name && !t.record.Unfinished
+	remembered := t.record.Document == it.public && t.record.Set == p.set.Name && !t.record.Unfinished &&
+		(p.set.Layout == nil || t.record.Origin == it.Origin)
 	switch {
 	case it.leaves && first == nil:
 		it.Action = model.ActionRelease

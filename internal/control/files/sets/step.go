@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/base/applied"
 	"github.com/pleiad/pleiad/internal/control/base/preconditions"
@@ -162,10 +161,12 @@ func send(ctx context.Context, u User, op *objects.Operation) (*model.Task, erro
 func (st *step) recorder(ctx context.Context, d manifest.Document, unfinished bool) recorder {
 	r := applied.Record{
 		ID: d.Key().Folded(), Object: st.Entity, Document: manifest.Public(d), Unfinished: unfinished,
-		Set: st.spec.Set, Creator: st.record.Creator, User: tasks.UserOf(ctx), Time: st.Now(),
+		Set: st.spec.Set, Creator: st.record.Creator, User: tasks.UserOf(ctx), Time: st.Now(), Origin: st.spec.Origin,
 	}
-	if key := d.Key(); key.In != "" && key.Kind != manifest.KindFlavor && key.Kind != manifest.KindQuota { // those are the operators'
-		tenant, _, _ := strings.Cut(key.In, "/")
+	if r.Origin == (model.Origin{}) && st.previous.Set == r.Set {
+		r.Origin = st.previous.Origin
+	}
+	if tenant := tenantOf(d.Key()); tenant != "" {
 		r.TenantID = st.view(st.user).ID(manifest.KindTenant, tenant)
 		r.ProjectID = st.view(st.user).ID(manifest.KindProject, manifest.Carry[manifest.InProject](d).Project)
 	}
