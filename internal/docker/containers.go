@@ -196,6 +196,11 @@ func removeContainer(ctx context.Context, e engine, m spec.Member) error {
 	if err := remove(ctx, e, m.Container, e.flag("force")); err != nil {
 		return err
 	}
+	if e.flag("v") {
+		if err := removeAnonymousVolumes(ctx, e.request, m.Container); err != nil {
+			return err
+		}
+	}
 	return e.answer(http.StatusNoContent, nil)
 }
 

@@ -31,6 +31,13 @@ func createContainer(ctx context.Context, q *request) error {
 	if err != nil {
 		return err
 	}
+	hasDisk := func(name string) bool {
+		_, err := findVolume(q, name)
+		return err == nil
+	}
+	if err := order.Inherit(hasDisk); err != nil {
+		return err
+	}
 	if order.Container.Networks, err = resolveNetworks(q, order.Container.Networks); err != nil {
 		return err
 	}
@@ -66,6 +73,13 @@ func createIn(ctx context.Context, e engine, order *spec.Order, img *imagecache.
 			return result, err
 		}
 	}
+
+	warnings, err := keepAnonymousVolumes(ctx, e, order, result.ID)
+	if err != nil {
+		return result, err
+	}
+	result.Warnings = append(result.Warnings, warnings...)
+
 	return result, edit(ctx, e.writer, e.machineID, func(_ *store.Tx, c *spec.Container) error {
 		c.ID = result.ID
 		return nil

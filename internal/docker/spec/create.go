@@ -42,6 +42,9 @@ type Order struct {
 	// Volumes say how to create those that do not exist.
 	Volumes  []volume.CreateRequest
 	Warnings []string
+
+	// passed are the anonymous volumes of other containers that the request names.
+	passed []mount.Mount
 }
 
 // NewOrder checks a request for a container of an image, and takes it over. The Engine checks the rest.
@@ -192,7 +195,7 @@ func (o *Order) takeSysctls() error {
 	return nil
 }
 
-// takeVolumes finds the volumes that are persistent disks. Anonymous ones stay on the machine's own disk.
+// takeVolumes finds the volumes that the request names.
 func (o *Order) takeVolumes() error {
 	host := o.Engine.HostConfig
 	mounts := slices.Clone(host.Mounts)
@@ -202,7 +205,8 @@ func (o *Order) takeVolumes() error {
 		case strings.HasPrefix(source, "/"), strings.HasPrefix(target, `\`): // the second is a drive of Windows
 			mounts = append(mounts, mount.Mount{Type: mount.TypeBind, Source: source})
 		default:
-			mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: source})
+			target, _, _ = strings.Cut(target, ":")
+			mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: source, Target: target})
 		}
 	}
 	if err := checkDriver(host.VolumeDriver); err != nil {
@@ -227,8 +231,8 @@ func (o *Order) takeMount(m mount.Mount) error {
 			"use a volume, or copy the files with 'docker cp'")
 	case m.Type != mount.TypeVolume || m.Source == "" || slices.Contains(o.Container.Volumes, m.Source):
 		return nil
-	case IsID(m.Source): // Compose passes on the anonymous volumes of the container that it replaces
-		o.Warnings = append(o.Warnings, fmt.Sprintf("the anonymous volume at %s starts empty; give it a name to keep its data", m.Target))
+	case IsID(m.Source):
+		o.passed = append(o.passed, m)
 		return nil
 	}
 	r := volume.CreateRequest{Name: m.Source}

@@ -29,6 +29,8 @@ type Container struct {
 	AutoRemove bool              `json:"autoRemove,omitempty"`
 	// Volumes are the names of those that are persistent disks.
 	Volumes []string `json:"volumes,omitempty"`
+	// Anonymous are those of them that "docker rm --volumes" removes.
+	Anonymous []string `json:"anonymous,omitempty"`
 
 	Hostname    string            `json:"hostname,omitempty"`
 	NetworkMode string            `json:"networkMode,omitempty"`

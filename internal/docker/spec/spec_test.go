@@ -36,6 +36,9 @@ func TestOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if err := o.Inherit(func(string) bool { return false }); err != nil {
+		t.Fatal(err)
+	}
 	want := Container{
 		Name: "my_web", Hostname: "my-web", Image: "app", ImageID: "sha256:1", Labels: map[string]string{"a": "own", "b": "image"}, Volumes: []string{"data", "z"},
 		NetworkMode: "shop", Networks: []Membership{{Network: "shop", Aliases: []string{"www"}, Links: []string{"db:sql"}}}, DNS: []string{"192.0.2.1"},

@@ -4,7 +4,7 @@ services:
   db:
     image: ${REGISTRY}/library/valkey:9
     command: valkey-server --dir /data --appendonly yes --appendfsync always --protected-mode no --maxclients ${CLIENTS:-100}
-    volumes: [data:/data]
+    volumes: [data:/data, /anonymous]
     healthcheck: {test: [CMD, valkey-cli, ping], interval: 1s}
   web:
     image: ${REGISTRY}/library/app:1
