@@ -173,4 +173,3 @@ func (p planning) replaceFor(names ...string) {
 		p.resp.RequiresReplace.Append(path.Root(name))
 	}
 }
-

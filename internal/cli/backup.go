@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,13 +25,18 @@ func init() { register(forOperators, backupCommand) }
 func backupCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "backup FILE", Short: "Back up the server's store", Args: args(1, 1),
-		Long: `Back up the server's store to a file that only you can read. An existing FILE is replaced
-once the new backup is complete. Image files are not included.
+		Long: `Back up the server's store to a file that only you can read. An earlier backup in FILE is
+replaced once the new one is complete, and any other content only with --yes. Image files are not
+included. For the backups of clusters, see "pleiad cluster backup".
 
 Passwords and keys in the backup are encrypted. The key for that is not included: keep a
 copy of the server's key file elsewhere. "pleiad restore" restores a backup.`,
 		Example: "  pleiad backup /backup/pleiad-2026-11-21",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
+			if err := checkBackupFile(args[0], s.prompt.assumeYes); err != nil {
+				return err
+			}
+
 			body, err := api.System.Backup(ctx)
 			if err != nil {
 				return err
@@ -58,6 +65,38 @@ copy of the server's key file elsewhere. "pleiad restore" restores a backup.`,
 			}, summary)
 		}),
 	}
+}
+
+// backupVerbs are what people type after "pleiad backup" if they take it for a noun.
+var backupVerbs = []string{
+	"add", "check", "create", "delete", "describe", "download", "get", "help", "info", "list", "ls", "new", "now",
+	"remove", "restore", "rm", "run", "schedule", "show", "start", "status", "storage", "times", "verify",
+}
+
+// checkBackupFile refuses a word that is meant as a command, and a file whose content would be lost.
+func checkBackupFile(path string, replaceAny bool) error {
+	info, err := os.Stat(path)
+	hasContent := err == nil && info.Mode().IsRegular() && info.Size() > 0
+
+	switch {
+	case hasContent && isBackup(path):
+		return nil
+	case slices.Contains(backupVerbs, strings.ToLower(path)):
+		return usagef(`%q is no command: "pleiad backup FILE" saves the server's store. For the backups of clusters, `+
+			`see "pleiad cluster backup --help"; for a file of that name, write ./%s`, path, path)
+	case hasContent && !replaceAny:
+		return usagef("%s exists, and is not a backup; choose another file, or use --yes to replace it", path)
+	}
+	return nil
+}
+
+func isBackup(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return backupfile.HasHeader(f)
 }
 
 // saveBackup writes a backup to the file at path. If the backup is incomplete, the file stays as it is.

@@ -22,13 +22,14 @@ const demoBackup = `{"pleiadBackup":1,"installation":"inst","version":"v1","revi
 func TestTruncatedBackup(t *testing.T) {
 	server := newTestServer(t)
 	c := loggedIn(t, server)
-	file := writeFile(t, filepath.Join(c.home, "backup"), "yesterday's")
+	const yesterdays = `{"pleiadBackup":1}` + "\n"
+	file := writeFile(t, filepath.Join(c.home, "backup"), yesterdays)
 	server.backups.backup = demoBackup[:len(demoBackup)-30]
 	_, stderr, code := c.run("", "backup", file)
 	if code != ExitError || !strings.Contains(stderr, "back up the store") || !strings.Contains(stderr, "damaged") {
 		t.Errorf("got exit %d and %q, want an error", code, stderr)
 	}
-	if content, err := os.ReadFile(file); err != nil || string(content) != "yesterday's" {
+	if content, err := os.ReadFile(file); err != nil || string(content) != yesterdays {
 		t.Errorf("got %q, %v; want the previous backup", content, err)
 	}
 	if left, err := filepath.Glob(filepath.Join(c.home, ".backup-*")); err != nil || len(left) > 0 {
@@ -41,6 +42,25 @@ func TestTruncatedBackup(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 || info.Size() != int64(len(demoBackup)) {
 		t.Errorf("got %v, %v; want the whole backup with mode 0600", info, err)
 	}
+}
+
+func TestBackupReplacesNoOtherFile(t *testing.T) {
+	server := newTestServer(t)
+	server.backups.backup = demoBackup
+	c := loggedIn(t, server)
+	key := writeFile(t, filepath.Join(c.home, "seal.key"), "secret\n")
+
+	for file, want := range map[string]string{key: "is not a backup", "list": "write ./list", "Help": "pleiad cluster backup --help"} {
+		if _, stderr, code := c.run("", "-n", "backup", file); code != ExitUsage || !strings.Contains(stderr, want) {
+			t.Errorf("%s: got exit %d and %q, want a refusal with %q", file, code, stderr, want)
+		}
+	}
+	if content, err := os.ReadFile(key); err != nil || string(content) != "secret\n" {
+		t.Errorf("got %q, %v, want the key", content, err)
+	}
+
+	c.mustRun("", "backup", writeFile(t, filepath.Join(c.home, "from-mktemp"), ""))
+	c.mustRun("", "backup", key, "--yes")
 }
 
 // TestSealKeyRetire checks that a key can be retired only if no value is sealed with it.

@@ -25,6 +25,7 @@ var backupColumns = []column[types.ClusterBackup]{
 
 var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 	noun: "cluster backup", short: "Back up and restore clusters", example: "before-upgrade", scope: inProject,
+	loss:    func() string { return "for good" },
 	client:  func(c *client.Client) client.Backups { return c.Backups },
 	ref:     func(b types.ClusterBackup) ref { return ref{b.ID, b.Name} },
 	columns: backupColumns,

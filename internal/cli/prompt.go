@@ -28,6 +28,10 @@ type prompter struct {
 	out         io.Writer
 	interactive bool // questions are allowed
 	assumeYes   bool // --yes
+	// structured is set if only the format of the output keeps questions from being allowed.
+	structured bool
+	// stdout tells whether a person reads that output.
+	stdout io.Writer
 
 	answerTimeout time.Duration // pipedAnswerTimeout, shorter in tests
 	stdinClosed   bool          // standard input has no more answers
@@ -165,22 +169,6 @@ func pickValues(c types.HostChoice, answer string) string {
 		}
 	}
 	return strings.Join(picked, ";")
-}
-
-// confirm asks before data is lost. action says what will happen, e.g. "delete
-// cluster demo". As in Photon, --non-interactive and JSON output imply a "yes".
-func (p *prompter) confirm(action string) error {
-	if p.assumeYes || !p.interactive {
-		return nil
-	}
-	yes, err := p.yesNo("This will "+action+".\nAre you sure [y/n]? ", "Are you sure [y/n]? ")
-	if errors.Is(err, errNoAnswer) {
-		return usagef("not confirmed: use --yes to %s", action)
-	}
-	if err == nil && !yes {
-		return errCancelled
-	}
-	return err
 }
 
 // yesNo asks until the answer is y, yes, n or no.

@@ -52,6 +52,8 @@ type resource[T, C any] struct {
 	// remove and tasks are nil if the noun has no such command.
 	remove func(c C, ctx context.Context, id string) (*types.Task, error)
 	tasks  func(c C, ctx context.Context, id string, filters ...client.Filter) ([]types.Task, error)
+	// loss ends the question if a deletion destroys what none of Photon's could; may be nil.
+	loss func() string
 }
 
 // all adapts the list method of a noun that belongs to no tenant or project.
@@ -223,7 +225,7 @@ func (r resource[T, C]) deleteCommand(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.prompt.confirm("delete " + r.text() + " " + found.String()); err != nil {
+		if err := r.confirmDeletion(s, found); err != nil {
 			return err
 		}
 		task, err := r.remove(r.client(api), ctx, found.ID)
@@ -235,6 +237,14 @@ func (r resource[T, C]) deleteCommand(s *session) *cobra.Command {
 		}
 		return s.tasks.finish(ctx, task, found.Name)
 	})
+}
+
+func (r resource[T, C]) confirmDeletion(s *session, found ref) error {
+	action := "delete " + r.text() + " " + found.String()
+	if r.loss != nil && r.loss() != "" {
+		return s.prompt.confirm(action + " " + r.loss())
+	}
+	return s.prompt.confirmDeletion(action)
 }
 
 // objectCommand returns a command that has one argument, the object.

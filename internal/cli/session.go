@@ -75,6 +75,7 @@ func (s *session) begin() (err error) {
 	s.progress.quiet = s.out.format != formatTable
 	// A program that reads JSON cannot answer questions.
 	s.prompt.interactive = !f.nonInteractive && !s.out.format.structured()
+	s.prompt.structured, s.prompt.stdout = !f.nonInteractive && !s.prompt.interactive, s.env.Stdout
 	s.prompt.assumeYes = f.yes
 	if f.logFile != "" {
 		if err := s.log.open(f.logFile); err != nil {

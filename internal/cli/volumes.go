@@ -139,6 +139,12 @@ func clusterDelete(s *session) *cobra.Command {
 		}
 		return k.Delete(ctx, id)
 	}
+	asking.loss = func() string {
+		if remove {
+			return "with its volumes and data disks"
+		}
+		return ""
+	}
 	c := asking.deleteCommand(s)
 	c.Long = "Delete a cluster. If it has volumes, the command asks whether to delete them too.\nIn a script and with --yes, it keeps them unless you pass --delete-volumes."
 	c.Flags().BoolVar(&keep, "keep-volumes", false, "keep the cluster's volumes as disks of the project")

@@ -116,6 +116,19 @@ func Read[R ~int64](r io.Reader, pair func(key string, value []byte) error) (Sum
 	}
 }
 
+// HasHeader reports whether a file starts like a backup of any release.
+func HasHeader(r io.Reader) bool {
+	const enough = 1 << 20
+	in := &lines{r: bufio.NewReader(io.LimitReader(r, enough)), sum: sha256.New()}
+	if in.decompress() != nil {
+		return false
+	}
+
+	var h Header[int64]
+	first, err := in.next()
+	return err == nil && json.Unmarshal(first, &h) == nil && h.Format > 0
+}
+
 // lines reads lines, and computes their total size and checksum.
 type lines struct {
 	r     *bufio.Reader
