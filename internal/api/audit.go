@@ -138,6 +138,11 @@ func auditBody(ctx context.Context, body any) error {
 			WithAction("split it into several requests")
 	}
 	n.entry.Detail = string(text)
+
+	if update, ok := detail.(model.ClusterUpdateSpec); ok {
+		text, _ = json.Marshal(withoutSettingValues(update))
+		n.detailIfRefused = string(text)
+	}
 	return nil
 }
 
@@ -166,6 +171,9 @@ func (s *server) audit(ctx context.Context, status int) *model.Error {
 	}
 	n.describeRequest()
 	n.entry.Status = status
+	if status >= http.StatusBadRequest {
+		n.entry.Detail = cmp.Or(n.detailIfRefused, n.entry.Detail)
+	}
 	err := s.Audit.Record(ctx, n.entry)
 	if err == nil || status >= http.StatusBadRequest {
 		return nil

@@ -56,7 +56,7 @@ func detailOf(body any) any {
 		}
 		return detail
 	case model.ClusterUpdateSpec:
-		b.Egress = redactEgress(b.Egress) // settings are no secrets: everyone who can view the cluster sees them
+		b.Egress = redactEgress(b.Egress) // accepted settings are no secrets: everyone who can view the cluster sees them
 		b.Passwords = redactPasswords(b.Passwords)
 		return b
 	case model.AddOnChange:
@@ -82,6 +82,24 @@ func detailOf(body any) any {
 		}{b.BackupID, b.RestoreTime, e, redactPasswords(b.Passwords), b.AddOns, redactValues(b.AddOnValues)}
 	}
 	return nil
+}
+
+// withoutSettingValues is for a refused update, whose settings may be anything, such as a password.
+func withoutSettingValues(u model.ClusterUpdateSpec) model.ClusterUpdateSpec {
+	onlyNames := func(settings map[string]string) map[string]string {
+		out := map[string]string{}
+		for name := range settings {
+			out[name] = omitted
+		}
+		return out
+	}
+
+	u.Settings, u.Pools = onlyNames(u.Settings), maps.Clone(u.Pools)
+	for name, pool := range u.Pools {
+		pool.Settings = onlyNames(pool.Settings)
+		u.Pools[name] = pool
+	}
+	return u
 }
 
 func redactEgress(e model.EgressUpdate) model.EgressUpdate {

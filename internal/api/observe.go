@@ -38,6 +38,8 @@ type note struct {
 	// entry is recorded if audited is set.
 	entry   model.AuditEntry
 	audited bool
+	// detailIfRefused replaces the entry's detail after an error, unless it is empty.
+	detailIfRefused string
 	// preconditions are empty unless the request has their headers.
 	preconditions preconditions.Request
 	// scanned counts the objects that lists have examined. The caller pays for them afterwards.
