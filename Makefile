@@ -148,7 +148,7 @@ docs: ## rewrite the generated pages of the manual, and the types of the Go clie
 .PHONY: devbox
 devbox: image ## start Pleiad and a cluster on this machine
 	@hack/install run
-	bin/pleiad devbox up --image $(IMAGE)
+	bin/pleiad devbox up --image $(IMAGE) $(DEVBOX_FLAGS)
 
 .PHONY: devbox-down
 devbox-down: ## remove the devbox
@@ -492,7 +492,7 @@ test-machines: image swarm-image ## run clusters on plain Debian containers and 
 	$(MAKE) --no-print-directory --old-file=build kind-images KINDS=kinds/postgresql
 	rm -rf bin/machines
 	DIST=bin/machines PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release
-	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachines|TestOwnVM)'
+	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachines|TestOwnSystem|TestOwnVM)'
 
 .PHONY: test-kind-image
 test-kind-image: ## build an image from a folder with a signed repository, and look into it

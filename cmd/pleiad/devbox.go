@@ -17,11 +17,15 @@ import (
 func devboxCommand() *cobra.Command {
 	o := devbox.Options{}
 	var address string
+	var keepFirewall bool
 	up := &cobra.Command{
 		Use:   "up [-- SERVER-FLAG ...]",
 		Short: "Start a complete installation with a cluster",
 		Long: `Start a complete installation on this machine: LXD daemons as hosts, a server, a tenant, a
 project and a running cluster. Existing parts are kept.
+
+If the machine's firewall drops what it has not allowed, this adds a rule after your own, and prints
+where. Nodes can then reach DNS, the server and other networks.
 
 This needs root privileges. "make devbox" installs the required packages first.`,
 		Example: `  pleiad devbox up --image dist/kubernetes-v1.37.1.tar
@@ -34,8 +38,11 @@ This needs root privileges. "make devbox" installs the required packages first.`
 		},
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			o.ServerFlags = args
-			if o.Address, err = netip.ParsePrefix(address); err != nil {
+			if o.Address, err = netip.ParsePrefix(address); err != nil && address != "" {
 				return fmt.Errorf("--address: %w", err)
+			}
+			if cmd.Flags().Changed("keep-firewall") {
+				o.KeepFirewall = &keepFirewall
 			}
 			if o.Image, err = filepath.Abs(o.Image); err != nil {
 				return err
@@ -61,7 +68,8 @@ This needs root privileges. "make devbox" installs the required packages first.`
 	f.IntVar(&o.Hosts, "hosts", 1, "`NUMBER` of LXD daemons to run as hosts")
 	f.IntVar(&o.Port, "port", server.DefaultPort, "`PORT` of the server; the LXD daemons use the next ones")
 	f.StringVar(&o.Bridge, "bridge", "pleiad0", "`NAME` of the network bridge")
-	f.StringVar(&address, "address", devbox.DefaultAddress.String(), "`ADDRESS` of the bridge, with its prefix length")
+	f.StringVar(&address, "address", "", "`ADDRESS` of the bridge, with its prefix length (default: the present one, or a free private one)")
+	f.BoolVar(&keepFirewall, "keep-firewall", false, "add no rule to the machine's firewall, now or later")
 	down := &cobra.Command{
 		Use:   "down",
 		Short: "Remove the installation",

@@ -8,6 +8,7 @@
 package devbox
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -40,8 +41,11 @@ type Options struct {
 	// Hosts is the number of LXD daemons, 1 if 0.
 	Hosts int
 	// Bridge is the network interface that connects the hosts, and Address its own address.
+	// If that is zero, a devbox keeps its address, and a new one gets a free one.
 	Bridge  string
 	Address netip.Prefix
+	// KeepFirewall forbids changes to the machine's firewall. If it is nil, the last choice stays.
+	KeepFirewall *bool
 	// Port is the port of the server on the bridge's address.
 	Port int
 	// ServerFlags are additional flags for the server.
@@ -71,6 +75,8 @@ type state struct {
 	URL     string   `json:"url"`
 	Hosts   int      `json:"hosts"`
 	Cluster string   `json:"cluster"`
+
+	KeepFirewall bool `json:"keepFirewall,omitempty"`
 }
 
 func (o *Options) path(elem ...string) string {
@@ -103,7 +109,13 @@ func Up(ctx context.Context, o Options) error {
 	if st.Hosts > 0 && st.Hosts != o.Hosts {
 		return fmt.Errorf("the devbox in %s has %d hosts, not %d: take it down first", o.Dir, st.Hosts, o.Hosts)
 	}
-	st.Hosts, st.Cluster = o.Hosts, o.Cluster
+	if !o.Address.IsValid() {
+		if o.Address, err = o.chooseAddress(ctx); err != nil {
+			return err
+		}
+	}
+	st.Hosts, st.Cluster, st.KeepFirewall = o.Hosts, o.Cluster, *cmp.Or(o.KeepFirewall, &st.KeepFirewall)
+	o.KeepFirewall = &st.KeepFirewall
 	// The state must exist before anything else, so that Down can clean up after a failure.
 	if err := writeState(o.Dir, st); err != nil {
 		return err
@@ -122,6 +134,7 @@ func Up(ctx context.Context, o Options) error {
 	if err := writeState(o.Dir, st); err != nil {
 		return err
 	}
+	o.checkBridge(ctx)
 	if err := o.setUp(ctx, st, daemons); err != nil {
 		return err
 	}
@@ -140,6 +153,7 @@ func (o *Options) host(ctx context.Context, i int, kind lxdhost.Kind) (*lxdhost.
 	}
 	if i == 0 {
 		c.CreateBridge, c.Address = true, o.Address
+		c.Firewall = lxdhost.Firewall{Keep: *o.KeepFirewall, Port: o.Port}
 	}
 	start := time.Now()
 	d, err := lxdhost.Up(ctx, c, func(s string) { o.say("  %s", s) })

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -249,6 +248,3 @@ func (o *Options) list(ctx context.Context, args ...string) (objects, error) {
 	}
 	return found, nil
 }
-
-// DefaultAddress is the default address of the devbox's bridge, with the length of its prefix.
-var DefaultAddress = netip.MustParsePrefix("100.64.10.1/24")

@@ -35,6 +35,8 @@ type Config struct {
 	Nodes bool
 	// VirtualMachines lets the daemon use QEMU, if the machine supports it.
 	VirtualMachines bool
+	// Firewall is only used with CreateBridge.
+	Firewall Firewall `json:"-"`
 }
 
 const (

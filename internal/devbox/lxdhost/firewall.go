@@ -12,11 +12,6 @@ import (
 	"time"
 )
 
-// LXD's own rules accept and masquerade the bridge's traffic, but nftables also drops a
-// packet that any other table drops. If the machine has a firewall that drops packets
-// (Docker's FORWARD policy, ufw, firewalld), allowBridge inserts rules at the start of its
-// chains that accept the bridge's traffic. Our comment identifies these rules.
-
 // isDaemonTable reports whether a table is the one that all LXD or all Incus daemons of a machine share.
 func isDaemonTable(name string) bool { return programs[Kind(name)] != nil }
 
@@ -33,65 +28,6 @@ type nftRule struct {
 
 func ruleComment(bridge string) string { return "pleiad-lxdhost:" + bridge }
 
-// allowBridge accepts the traffic of our bridge in chains that would drop it.
-func allowBridge(ctx context.Context, c Config) error {
-	if !c.CreateBridge {
-		return nil // the daemon that created the bridge did this
-	}
-	bridge := c.Bridge
-	chains, rules, err := listRules(ctx)
-	if err != nil {
-		return err
-	}
-	var script strings.Builder
-	for _, chain := range chains {
-		if !chain.drops(rules) || chain.allows(rules, bridge) {
-			continue
-		}
-		matches := []string{"iifname"}
-		if chain.Hook == "forward" {
-			matches = append(matches, "oifname")
-		}
-		for _, m := range matches {
-			fmt.Fprintf(&script, "insert rule %s %s %s %s %q accept comment %q\n", chain.Family, chain.Table, chain.Name, m, bridge, ruleComment(bridge))
-		}
-	}
-	return runNFT(ctx, script.String())
-}
-
-// drops reports whether the chain may drop packets that instances on the bridge send.
-func (c nftChain) drops(rules []nftRule) bool {
-	if c.Type != "filter" || (c.Hook != "input" && c.Hook != "forward") || (c.Family != "ip" && c.Family != "inet") {
-		return false
-	}
-	if c.Policy == "drop" {
-		return true
-	}
-	for _, r := range rules {
-		if r.Family != c.Family || r.Table != c.Table || r.Chain != c.Name {
-			continue
-		}
-		for _, e := range r.Expr {
-			if _, ok := e["drop"]; ok {
-				return true
-			}
-			if _, ok := e["reject"]; ok {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-func (c nftChain) allows(rules []nftRule, bridge string) bool {
-	for _, r := range rules {
-		if r.Family == c.Family && r.Table == c.Table && r.Chain == c.Name && r.Comment == ruleComment(bridge) {
-			return true
-		}
-	}
-	return false
-}
-
 // removeRules removes the rules of allowBridge, the chains that LXD created for some bridges
 // and instances, and LXD's table if it is empty afterwards.
 func removeRules(ctx context.Context, owners ...string) error {
@@ -103,6 +39,11 @@ func removeRules(ctx context.Context, owners ...string) error {
 	for _, r := range rules {
 		if slices.ContainsFunc(owners, func(bridge string) bool { return r.Comment == ruleComment(bridge) }) {
 			fmt.Fprintf(&script, "delete rule %s %s %s handle %d\n", r.Family, r.Table, r.Chain, r.Handle)
+		}
+	}
+	for _, bridge := range owners {
+		if slices.ContainsFunc(chains, func(c nftChain) bool { return c.Table == ownTable(bridge) }) {
+			fmt.Fprintf(&script, "delete table ip %s\n", ownTable(bridge))
 		}
 	}
 	deletions := "" // a chain can be deleted only when no other jumps to it

@@ -45,12 +45,12 @@ func TestAllowBridge(t *testing.T) {
 	before := nft("list", "ruleset")
 	config := lxdhost.Config{Bridge: "plfw0", CreateBridge: true}
 	for range 2 { // the second call must not add rules
-		if err := lxdhost.AllowBridge(t.Context(), config); err != nil {
+		if err := lxdhost.AllowBridge(t.Context(), config, func(string) {}); err != nil {
 			t.Fatal(err)
 		}
 		after := nft("list", "ruleset")
-		if n := strings.Count(after, "plfw0\" accept"); n != 3 {
-			t.Errorf("got %d rules for the bridge, want 3 (forward in both directions, input):\n%s", n, after)
+		if n := strings.Count(after, "pleiad-lxdhost:plfw0"); n != 2 {
+			t.Errorf("got %d rules for the bridge, want 2 (forward, input):\n%s", n, after)
 		}
 		input := after[strings.Index(after, "filter_INPUT"):]
 		if strings.Index(input, "plfw0") > strings.Index(input, "reject") {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -62,7 +63,7 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 		return nil, err
 	}
 	st, err := readState(c.Dir)
-	c.Kind = cmp.Or(c.Kind, st.Config.Kind)
+	c.Kind, st.Config.Firewall = cmp.Or(c.Kind, st.Config.Kind), c.Firewall
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		if c.Kind == "" {
@@ -78,7 +79,7 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	case st.Ready && st.Daemon.Alive():
 		if d, err := find(ctx, st); err == nil {
 			// Somebody may have reset the machine's settings; checking them is cheap.
-			return d, errors.Join(prepareMachine(ctx, c, progress), allowBridge(ctx, c))
+			return d, errors.Join(prepareMachine(ctx, c, progress), allowBridge(ctx, c, progress))
 		}
 	}
 	program, err := c.Kind.program()
@@ -120,7 +121,7 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	if err := configure(ctx, c, progress); err != nil {
 		return nil, err
 	}
-	if err := allowBridge(ctx, c); err != nil {
+	if err := allowBridge(ctx, c, progress); err != nil {
 		return nil, err
 	}
 	st.Ready = true
@@ -132,6 +133,12 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 		d.Started = true
 	}
 	return d, err
+}
+
+// AddressOf returns the address of the bridge that the daemon of a directory has created. It is zero if there is none.
+func AddressOf(dir string) netip.Prefix {
+	st, _ := readState(filepath.Clean(dir)) // Up reports the error
+	return st.Config.Address
 }
 
 // Find returns the running daemon of a directory, or ErrNotRunning.
