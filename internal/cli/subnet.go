@@ -127,7 +127,7 @@ that. Without them, VMs get their addresses by DHCP.`,
 		f.StringVar(&s.scope.tenantName, "tenant", "", "`NAME` of the tenant that the subnet or its project belongs to")
 		f.StringVar(&s.scope.projectName, "project", "", "`NAME` of the project that the subnet belongs to")
 		f.StringVar(&spec.HostID, "host", "", "`ID|NAME` of the LXD host that creates the network and is its gateway")
-		f.BoolVar(&spec.Unfiltered, "unfiltered", false, "let VMs use any address, and give nodes no firewall")
+		f.BoolVar(&spec.Unfiltered, "unfiltered", false, "let VMs use any address, and let nodes route packets to their containers")
 	})
 	hosts.completeFlag(s, c, "host")
 	alias(c, "cidr", "privateIpCidr/i")

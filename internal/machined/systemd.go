@@ -41,6 +41,16 @@ func run(ctx context.Context, name string, args ...string) error {
 
 func (systemd) Survey() (link.Status, error) { return survey.Take("/", Dir) }
 
+func (systemd) Links() (names []string, _ error) {
+	all, err := net.Interfaces()
+	for _, link := range all {
+		if link.Flags&net.FlagLoopback == 0 {
+			names = append(names, link.Name)
+		}
+	}
+	return names, err
+}
+
 func (systemd) StartNode(ctx context.Context) error { return run(ctx, "systemctl", "start", nodeUnit) }
 
 func (systemd) StopNode(ctx context.Context, grace time.Duration) error {

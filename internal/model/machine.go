@@ -16,6 +16,12 @@ import (
 // MachineDriver is the driver of the hosts that are approved machines. Their address is the machine's name.
 const MachineDriver = "machine"
 
+// OwnMachineSize is the only size of such a host.
+const OwnMachineSize = "machine"
+
+// OnOwnMachine reports whether a node shares its network and its devices with an operator's own system.
+func (v *VM) OnOwnMachine() bool { return v.Size == OwnMachineSize }
+
 // MachineState is the state of a machine.
 type MachineState string
 

@@ -13,7 +13,7 @@ import (
 
 // protect adds the firewall to the finished plans.
 func (p *planner) protect() {
-	byRole := map[*role]firewall.Rules{}
+	byRole := map[*role]firewall.Admission{}
 	var overlay firewall.Rules
 	if o := p.kind.spec.Overlay; o != nil {
 		overlay = firewall.New(*p.View, o.Port)

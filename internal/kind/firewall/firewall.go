@@ -23,6 +23,8 @@ import (
 // Step is the id of the step that loads the rules.
 const Step = "firewall"
 
+const stepTitle = "Configure the firewall"
+
 // Both declare a set of addresses. Debian 13's nft stores releasedSetType in a form that crashes older
 // versions of nft, which pods on the node's network may use. Nodes from v0.5.0 and earlier have it.
 const (
@@ -140,24 +142,32 @@ func addressesOf(v kind.View) []netip.Addr {
 
 // Protect adds the rules to a node's finished plan. It skips nodes in unfiltered subnets, and
 // those that were created before there were filters.
-func (r Rules) Protect(n *nodestate.State) { r.ProtectWith(n, nil) }
+func (r Rules) Protect(n *nodestate.State) { r.ProtectWith(n, Admission{}) }
 
-// ProtectWith is like Protect, and adds the rules of Admit in any subnet. Either may be nil.
-func (r Rules) ProtectWith(n *nodestate.State, ports Rules) {
+// ProtectWith is like Protect, and adds the rules of Admit in any subnet. Either may be zero.
+func (r Rules) ProtectWith(n *nodestate.State, ports Admission) {
 	if len(n.Plan.Steps) == 0 || !n.Address().IsValid() {
 		return
 	}
 	if !n.Node.VM.Networks[0].Filtered {
 		r = nil
 	}
-	if r = append(slices.Clip(r), ports...); len(r) == 0 {
+	if r = append(slices.Clip(r), ports.rulesFor(n.Node.VM)...); len(r) == 0 {
 		return
 	}
+
+	if n.Node.VM.OnOwnMachine() {
+		files, load := machineSteps(n.Address().String(), r)
+		n.Prepend(load)
+		n.Prepend(files)
+		return
+	}
+
 	argv := []string{"sh", "-c", script, "sh"}
 	for _, w := range n.Node.VM.Networks {
 		argv = append(argv, w.IPAddress)
 	}
-	n.Prepend(plan.Step{ID: Step, Title: "Configure the firewall", Command: &plan.Command{Argv: argv, Stdin: r.keepSetType(n.Told(Step))}})
+	n.Prepend(plan.Step{ID: Step, Title: stepTitle, Command: &plan.Command{Argv: argv, Stdin: r.keepSetType(n.Told(Step))}})
 }
 
 // keepSetType returns the rules with releasedSetType if the node's last step had it, so that the node

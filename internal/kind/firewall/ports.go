@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // Ports is a range of TCP or UDP ports.
@@ -44,9 +45,19 @@ table inet pleiad-ports {
 }
 `
 
+// Admission has the rules of Admit.
+type Admission struct{ inVM, onOwnMachine Rules }
+
+func (a Admission) rulesFor(v *model.VM) Rules {
+	if v.OnOwnMachine() {
+		return a.onOwnMachine
+	}
+	return a.inVM
+}
+
 // Admit returns rules that let other machines reach only some ports of a node. The cluster's own
 // nodes reach all.
-func Admit(v kind.View, open []Ports) Rules {
+func Admit(v kind.View, open []Ports) Admission {
 	var accepted strings.Builder
 	for _, p := range open {
 		protocol, ports := "tcp", strconv.Itoa(p.First)
@@ -58,5 +69,10 @@ func Admit(v kind.View, open []Ports) Rules {
 		}
 		fmt.Fprintf(&accepted, "    %s dport %s accept\n", protocol, ports)
 	}
-	return fmt.Appendf(nil, admitTemplate, ranges(addressesOf(v)), accepted.String())
+
+	own := ranges(addressesOf(v))
+	return Admission{
+		inVM:         fmt.Appendf(nil, admitTemplate, own, accepted.String()),
+		onOwnMachine: fmt.Appendf(nil, admitTemplate, own, fmt.Sprintf(machineTemplate, own)+accepted.String()),
+	}
 }

@@ -28,6 +28,8 @@ import (
 type System interface {
 	// Survey reports the machine's hardware and software.
 	Survey() (link.Status, error)
+	// Links returns the names of all network interfaces but the loopback, whether or not they have addresses.
+	Links() ([]string, error)
 	// StartNode boots the node's root file system, and StopNode shuts it down. Both can be repeated.
 	StartNode(ctx context.Context) error
 	StopNode(ctx context.Context, grace time.Duration) error
@@ -101,8 +103,11 @@ func (h *Host) Resume(ctx context.Context) error {
 		return err
 	}
 	n, err := h.node()
-	if err != nil || n == nil || !n.Started || h.System.Touched() {
+	if err != nil || n == nil || !n.Started {
 		return err
+	}
+	if h.System.Touched() { // an earlier release may have started the node
+		return h.tellInterfaces(n)
 	}
 	return h.boot(ctx, n)
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -173,6 +174,9 @@ func (h *Host) boot(ctx context.Context, n *node) error {
 	if !h.System.NodeBooted().IsZero() {
 		return nil
 	}
+	if err := h.tellInterfaces(n); err != nil {
+		return err
+	}
 	if err := shareMounts(h.Root()); err != nil {
 		return err
 	}
@@ -182,6 +186,23 @@ func (h *Host) boot(ctx context.Context, n *node) error {
 		}
 	}
 	return h.System.StartNode(ctx)
+}
+
+// tellInterfaces lets the node's firewall know which interfaces are the machine's. Until a node has run since the
+// machine booted, all are. The record also has those that come up late, if they were there at an earlier time.
+func (h *Host) tellInterfaces(n *node) error {
+	if !h.System.Touched() {
+		present, err := h.System.Links()
+		if err != nil {
+			return err
+		}
+
+		n.Interfaces = slices.Compact(slices.Sorted(slices.Values(append(n.Interfaces, present...))))
+		if err := save(h.nodeFile(), n); err != nil {
+			return err
+		}
+	}
+	return writeFiles(h.Root(), []file{{name: "etc/pleiad/machine-interfaces", content: strings.Join(n.Interfaces, "\n") + "\n"}})
 }
 
 func (h *Host) stop(ctx context.Context, r link.Request) error {

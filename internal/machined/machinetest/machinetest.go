@@ -85,6 +85,15 @@ func (s *System) Survey() (link.Status, error) {
 	return status, nil
 }
 
+// Links implements host.System.
+func (s *System) Links() (names []string, _ error) {
+	status, err := s.Survey()
+	for _, i := range status.Inventory.Interfaces {
+		names = append(names, i.Name)
+	}
+	return names, err
+}
+
 // StartNode implements host.System.
 func (s *System) StartNode(ctx context.Context) error {
 	s.mu.Lock()

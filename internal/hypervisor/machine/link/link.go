@@ -121,6 +121,6 @@ type Status struct {
 
 // The names of a machine's only size and its only datastore.
 const (
-	SizeName  = "machine"
+	SizeName  = model.OwnMachineSize
 	Datastore = "local"
 )

@@ -1,0 +1,109 @@
+package e2e
+
+import (
+	"net"
+	"net/netip"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/testutil/wiretest"
+)
+
+// tended is an own machine with an operator's SSH, firewall and ZFS, and with a second network.
+type tended struct {
+	yard
+	name string
+	// own is the address that a node gets, and second the machine's other one.
+	own, second string
+}
+
+const tend = `printf '[Match]\nName=eth1\n[Network]\nAddress=%s/24\n' "$1" >/etc/systemd/network/second.network
+networkctl reload
+echo 'f /dev/zfs' >/etc/tmpfiles.d/zfs.conf
+systemd-tmpfiles --create /etc/tmpfiles.d/zfs.conf
+systemctl enable --now ssh.service
+ufw logging off
+ufw allow from 100.64.0.0/10
+ufw --force enable`
+
+func newTended(t *testing.T) tended {
+	t.Helper()
+	const bridge = "ple2esecond"
+	wiretest.Host.Shell(t, `ip link delete "$1" 2>/dev/null || true; ip link add "$1" up type bridge; ip address add 100.127.22.1/24 dev "$1"`, bridge)
+	t.Cleanup(func() { wiretest.Host.Shell(t, `ip link delete "$1"`, bridge) })
+
+	m := tended{yard: newYard(t, 22, "trixie"), second: "100.127.22.2"}
+	own := m.gateway.Addr().As4()
+	own[3] = 100
+	m.own = netip.AddrFrom4(own).String()
+
+	m.lxc(t, 0, "image", "import", filepath.Join(m.system, "plain.tar"), "--alias", "plain")
+	m.name = m.startContainer(t, 0)
+	m.lxc(t, 0, "config", "device", "add", m.name, "eth1", "nic", "nictype=bridged", "name=eth1", "parent="+bridge)
+	m.shell(t, m.name, "set -e -- "+m.second+"\n"+tend)
+	return m
+}
+
+// expectPort waits for a port to be open, or checks that it stays closed.
+func expectPort(t *testing.T, address, port string, open bool) {
+	t.Helper()
+	wiretest.Expect(t, "connect to "+net.JoinHostPort(address, port), open, func() bool {
+		conn, err := (&net.Dialer{Timeout: 200 * time.Millisecond}).DialContext(t.Context(), "tcp", net.JoinHostPort(address, port))
+		return err == nil && conn.Close() == nil
+	})
+}
+
+func (m tended) checkUntouched(t *testing.T, before string) {
+	t.Helper()
+	if now := m.shell(t, m.name, "ufw status; ls /dev/zfs; true"); now != before {
+		t.Errorf("got on the machine\n%s\nwant\n%s", now, before)
+	}
+	expectPort(t, m.own, "22", true)
+	expectPort(t, m.second, "22", true)
+}
+
+func TestOwnSystemIsLeftAlone(t *testing.T) {
+	m := newTended(t)
+	before := m.shell(t, m.name, "ufw status; ls /dev/zfs")
+	m.checkUntouched(t, before)
+	m.shell(t, m.name, m.joinCommand(t))
+	m.run(t, 2*time.Minute, "machine", "approve", m.name)
+	m.createSubnet(t)
+
+	t.Run("postgresql", func(t *testing.T) {
+		m.run(t, 10*time.Minute, "image", "create", filepath.Join(*kindImages, "postgresql.tar"), "-n", "postgresql", "-i", "ON_DEMAND")
+		m.run(t, 10*time.Minute, "cluster", "create", "-n", "db", "-k", "POSTGRESQL", "--control-plane", "1", "-v", "small", "--subnet-id", "yard")
+		m.checkUntouched(t, before)
+		m.checkOnlyTheDatabaseAnswers(t)
+
+		t.Log("the operator starts another program")
+		m.shell(t, m.name, "systemd-run --socket-property ListenStream=9100 /bin/true")
+		expectPort(t, m.own, "9100", true)
+
+		t.Log("the machine reboots")
+		m.lxc(t, 0, "restart", m.name)
+		m.checkOnlyTheDatabaseAnswers(t)
+		m.checkUntouched(t, before)
+		m.run(t, 10*time.Minute, "cluster", "delete", "db", "--delete-volumes", "--yes")
+	})
+
+	t.Run("kubernetes", func(t *testing.T) {
+		m.run(t, 10*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--subnet-id", "yard", "--add-on", "none")
+		m.checkUntouched(t, before)
+		if rules := m.shell(t, m.name, "nft list chain inet pleiad forward"); !strings.Contains(rules, `"eth1"`) {
+			t.Errorf("got the rules\n%s\nwant the second network kept from the pods", rules)
+		}
+		m.run(t, 10*time.Minute, "cluster", "delete", "demo")
+	})
+	m.checkUntouched(t, before)
+}
+
+func (m tended) checkOnlyTheDatabaseAnswers(t *testing.T) {
+	t.Helper()
+	expectPort(t, m.own, "5432", true)
+	expectPort(t, m.own, "2379", false)
+	expectPort(t, m.second, "5432", false)
+	expectPort(t, m.second, "2379", false)
+}
