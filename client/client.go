@@ -41,6 +41,9 @@ type Options struct {
 	CAChanged         func(current, next string)
 	// UserAgent is sent with each request; empty means "pleiad".
 	UserAgent string
+	// Strict makes the server refuse a request that is probably a mistake, such as a quota on the key vmCpu.
+	// Otherwise it carries out those that an earlier release has, with a warning.
+	Strict bool
 	// Timeout of a call; 0 means 90 seconds, which is longer than the server's own timeout.
 	Timeout time.Duration
 }
@@ -71,7 +74,7 @@ func New(o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{connection: &connection{pins: pins, userAgent: o.UserAgent, timeout: o.Timeout, firstByte: firstByteTimeout}}
+	c := &Client{connection: &connection{pins: pins, userAgent: o.UserAgent, strict: o.Strict, timeout: o.Timeout, firstByte: firstByteTimeout}}
 	c.session.refreshToken, c.session.refreshed = o.RefreshToken, o.Refreshed
 	c.session.token.Store(&o.Token)
 	c.newNouns()
@@ -181,6 +184,9 @@ func (c *Client) send(ctx context.Context, e *endpoint, r request) (*http.Respon
 	}
 	c.addPreconditions(q)
 	q.Header.Set("User-Agent", c.userAgent)
+	if c.strict {
+		q.Header.Set("Prefer", "handling=strict")
+	}
 	if token := *c.session.token.Load(); token != "" {
 		q.Header.Set("Authorization", "Bearer "+token)
 	}

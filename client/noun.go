@@ -55,6 +55,7 @@ type connection struct {
 	session   session
 	pins      *pins
 	userAgent string
+	strict    bool
 	timeout   time.Duration
 	firstByte time.Duration // firstByteTimeout, shorter in tests
 }

@@ -46,6 +46,7 @@ func (d *delegate) Send(ctx context.Context, request fileobjects.Request) (*mode
 		return nil, err
 	}
 	r.Header.Set("REQUEST-ID", requestID(ctx))
+	r.Header.Set(headerPrefer, strictHandling)
 	r.RemoteAddr = netip.AddrPortFrom(noteOf(ctx).source, 0).String()
 	answer := &bufferedAnswer{header: http.Header{}}
 	d.server.handler().ServeHTTP(answer, r)

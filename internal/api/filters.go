@@ -81,7 +81,7 @@ func (n *noun[T]) filtered(ctx context.Context, s *server, c cursor, parent map[
 	page, err := n.page(ctx, s.objects, c, parent)
 	// A keyword that an object has is known, even if only another release writes it.
 	if err == nil && page.count == 0 {
-		err = unknown
+		err = tolerance(ctx)(unknown)
 	}
 	return page, err
 }

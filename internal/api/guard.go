@@ -141,7 +141,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, erro
 	if err := checkComplexity(body); err != nil { // before input.JSON collects the keys
 		return nil, err
 	}
-	text, err := input.JSON(body)
+	text, err := input.LenientJSON(body, tolerance(r.Context()))
 	switch {
 	case err != nil:
 		return nil, model.Errorf(model.CodeInvalidJSON, "the body is not JSON: %v", err)

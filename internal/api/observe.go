@@ -15,6 +15,7 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -42,6 +43,9 @@ type note struct {
 	detailIfRefused string
 	// preconditions are empty unless the request has their headers.
 	preconditions preconditions.Request
+	// mistakes are those that the request may make, with a warning. The store's goroutine can add one.
+	mistakes   []model.Error
+	mistakesMu sync.Mutex
 	// scanned counts the objects that lists have examined. The caller pays for them afterwards.
 	scanned int
 	// release returns the request's slot in the caller's limits.
@@ -70,8 +74,11 @@ func (s *server) handler() http.Handler {
 		if !validID(n.id) {
 			n.id = rand.Text()
 		}
-		r = r.WithContext(context.WithValue(r.Context(), noteKey{}, n))
-		out := &recorder{ResponseWriter: w, answering: func(status int) *model.Error { return s.audit(r.Context(), status) }}
+		r = r.WithContext(context.WithValue(withLeniency(r, n), noteKey{}, n))
+		out := &recorder{ResponseWriter: w, answering: func(status int) *model.Error {
+			n.addWarnings(w.Header())
+			return s.audit(r.Context(), status)
+		}}
 		out.reveal = func(body []byte) []byte { return s.revealCauses(n, w.Header(), body) }
 		// The connection may still have the deadlines of an earlier request.
 		setDeadlines(out, start.Add(bodyTimeout), start.Add(answerTimeout))

@@ -168,7 +168,7 @@ func answerTask(ctx context.Context, s *server) func(*model.Task, error) (*answe
 			return answered(ctx, s, model.Task{}, err)
 		}
 		auditTask(ctx, s, t)
-		return answered(ctx, s, tasks.present(t), nil)
+		return answered(ctx, s, noteOf(ctx).withWarnings(tasks.present(t)), nil)
 	}
 }
 

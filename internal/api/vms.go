@@ -83,7 +83,7 @@ func vmRoutes(s *server) {
 // createVM passes on user data in the form that cloud-init understands.
 func createVM(service VMs) func(context.Context, string, model.VMCreateSpec) (*model.Task, error) {
 	return func(ctx context.Context, projectID string, spec model.VMCreateSpec) (_ *model.Task, err error) {
-		if spec.UserData, err = userdata.Read([]byte(spec.UserData)); err != nil {
+		if spec.UserData, err = userdata.ReadLeniently([]byte(spec.UserData), tolerance(ctx)); err != nil {
 			return nil, model.Errorf(model.CodeInvalidEntity, "userData: %v", err)
 		}
 		return service.CreateVM(ctx, projectID, spec)

@@ -14,6 +14,11 @@ import (
 // JSON returns one JSON document in UTF-8, whatever encoding Text finds. It refuses what package json
 // would change silently: invalid UTF-8, half of a surrogate pair, and a key that an object has twice.
 func JSON(data []byte) ([]byte, error) {
+	return LenientJSON(data, func(mistake error) error { return mistake })
+}
+
+// LenientJSON is like JSON, and lets tolerate decide about a key that an object has twice with the same value.
+func LenientJSON(data []byte, tolerate func(mistake error) error) ([]byte, error) {
 	if bytes.HasPrefix(data, []byte(byteOrderMark)) || utf16Order(data) != nil || !utf8.Valid(data) {
 		text, err := Text(data)
 		if err != nil {
@@ -28,7 +33,7 @@ func JSON(data []byte) ([]byte, error) {
 		}
 		return nil, err
 	}
-	if err := checkStrings(data); err != nil {
+	if err := checkStrings(data, tolerate); err != nil {
 		return nil, err
 	}
 	return data, nil
@@ -36,9 +41,9 @@ func JSON(data []byte) ([]byte, error) {
 
 // checkStrings examines the keys and strings of valid JSON. A json.Decoder would hide broken
 // surrogates, and allocate for every value.
-func checkStrings(data []byte) error {
-	var open []map[string]bool // the keys of each object that has not ended
-	var last []byte            // the latest string, with its quotes
+func checkStrings(data []byte, tolerate func(error) error) error {
+	var open []map[string]int // the keys of each object that has not ended, with the positions of their values
+	var last []byte           // the latest string, with its quotes
 	for i := 0; i < len(data); i++ {
 		switch data[i] {
 		case '{':
@@ -53,16 +58,24 @@ func checkStrings(data []byte) error {
 			last, i = data[i:end+1], end
 		case ':':
 			key, keys := unquoted(last), &open[len(open)-1]
-			if (*keys)[key] {
-				return fmt.Errorf("the key %s appears twice in one object, at byte %d; keep one", quote(key), i)
+			if earlier, repeated := (*keys)[key]; repeated {
+				err := fmt.Errorf("the key %s appears twice in one object, at byte %d; keep one", quote(key), i)
+				if !bytes.Equal(firstValue(data[earlier:]), firstValue(data[i+1:])) || tolerate(err) != nil {
+					return err
+				}
 			}
 			if *keys == nil {
-				*keys = map[string]bool{}
+				*keys = map[string]int{}
 			}
-			(*keys)[key] = true
+			(*keys)[key] = i + 1
 		}
 	}
 	return nil
+}
+
+func firstValue(valid []byte) (value json.RawMessage) {
+	_ = json.NewDecoder(bytes.NewReader(valid)).Decode(&value) // it is valid
+	return value
 }
 
 // endOfString returns the position of the quote that ends the valid string at start.

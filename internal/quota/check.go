@@ -18,6 +18,15 @@ const MaxLines = 100
 // Parse refuses neither, because earlier releases stored such lines. For the same reason, a line that
 // is in stored passes as it is, and so does a project's line for a key of its ticket.
 func (c Charges) Accept(field string, lines, stored, ticket []model.QuotaLineItem) ([]model.QuotaLineItem, error) {
+	return c.accept(field, lines, stored, ticket, true)
+}
+
+// Tolerate is like Accept, but lets near misses and unfit units pass. LimitWarnings and CostWarnings name them.
+func (c Charges) Tolerate(field string, lines, stored, ticket []model.QuotaLineItem) ([]model.QuotaLineItem, error) {
+	return c.accept(field, lines, stored, ticket, false)
+}
+
+func (c Charges) accept(field string, lines, stored, ticket []model.QuotaLineItem, strict bool) ([]model.QuotaLineItem, error) {
 	if len(lines) > max(MaxLines, len(stored), len(ticket)) {
 		return nil, model.Errorf(model.CodeInvalidEntity, "%s must have at most %d keys (was %d)", field, MaxLines, len(lines)).
 			WithAction("remove those that are not needed")
@@ -31,11 +40,11 @@ func (c Charges) Accept(field string, lines, stored, ticket []model.QuotaLineIte
 			continue
 		}
 		key, unit, known := c.meaning(l.Key)
-		if meant, missed := missIn(lines, l.Key); missed && !known {
+		if meant, missed := missIn(lines, l.Key); strict && missed && !known {
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s is not a known key; did you mean %q?", lineName(field, i, l.Key), model.Clip(meant)).
 				WithAction("correct it; a key of your own needs another name, or a line for %s beside it", model.Clip(meant))
 		}
-		if wrongUnit(l, unit) {
+		if strict && wrongUnit(l, unit) {
 			return nil, model.Errorf(model.CodeInvalidEntity, "%s must have a unit of %s (was %s)", lineName(field, i, key), unitsLike(unit), l.Unit)
 		}
 		accepted[i].Key = key

@@ -15,11 +15,13 @@ type NameRule int
 const (
 	// NamesAreExact suits names that another system chooses.
 	NamesAreExact NameRule = iota
-	// NamesIgnoreCase makes Put refuse a new name that another object has in any case.
+	// NamesIgnoreCase makes Put refuse a new name that another object has in any case, unless Tx.OnNamesake accepts it.
 	NamesIgnoreCase
 	// NamesIgnoreCaseOnRequest leaves the refusal to callers of CheckName. It suits collections in
 	// which Pleiad also creates objects, whose names must never be refused.
 	NamesIgnoreCaseOnRequest
+	// NamesAlwaysIgnoreCase is NamesIgnoreCase without the exception. It suits names that people grant rights to.
+	NamesAlwaysIgnoreCase
 )
 
 const (
@@ -81,12 +83,17 @@ func (c *Collection[T]) CheckName(r Reader, v *T) error {
 	if err != nil || len(others) == 0 {
 		return err
 	}
-	return &TakenError{Collection: c.sch.name, Unique: nameKey, Key: c.name(others[0]), Holder: c.id(others[0])}
+
+	taken := &TakenError{Collection: c.sch.name, Unique: nameKey, Key: c.name(others[0]), Holder: c.id(others[0])}
+	if tx, ok := r.(*Tx); ok && tx.onNamesake != nil && c.names != NamesAlwaysIgnoreCase {
+		return tx.onNamesake(taken)
+	}
+	return taken
 }
 
 // checkNewName applies NamesIgnoreCase. An object that keeps its name is never refused.
 func (c *Collection[T]) checkNewName(tx *Tx, v *T) error {
-	if c.names != NamesIgnoreCase {
+	if c.names != NamesIgnoreCase && c.names != NamesAlwaysIgnoreCase {
 		return nil
 	}
 	old, err := tx.current(c.sch, c.id(v))

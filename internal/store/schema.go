@@ -88,7 +88,7 @@ var (
 	// Machines have unique names, keys and machine ids.
 	Machines = NewCollection("machines", Schema[model.Machine]{
 		ID:    func(m *model.Machine) string { return m.ID },
-		Names: NamesIgnoreCase,
+		Names: NamesAlwaysIgnoreCase,
 		Unique: map[string]func(*model.Machine) string{
 			"name":        func(m *model.Machine) string { return Key(m.Name) },
 			"fingerprint": func(m *model.Machine) string { return Key(m.Fingerprint) },
@@ -278,7 +278,7 @@ var (
 	// Webhooks have unique names in their scope: Key(scope, name).
 	Webhooks = NewCollection("webhooks", Schema[model.Webhook]{
 		ID:     func(w *model.Webhook) string { return w.ID },
-		Names:  NamesIgnoreCase,
+		Names:  NamesAlwaysIgnoreCase,
 		Unique: map[string]func(*model.Webhook) string{"name": func(w *model.Webhook) string { return Key(w.Scope(), w.Name) }},
 		Index:  map[string]func(*model.Webhook) []string{"scope": func(w *model.Webhook) []string { return []string{w.Scope()} }},
 	})
@@ -316,14 +316,14 @@ var (
 	// Users have unique names.
 	Users = NewCollection("users", Schema[model.User]{
 		ID:     func(u *model.User) string { return u.ID },
-		Names:  NamesIgnoreCase,
+		Names:  NamesAlwaysIgnoreCase,
 		Unique: map[string]func(*model.User) string{"name": func(u *model.User) string { return Key(u.Name) }},
 	})
 
 	// ServiceAccounts have unique names in their project: Key(project id, name).
 	ServiceAccounts = NewCollection("service-accounts", Schema[model.ServiceAccount]{
 		ID:    func(a *model.ServiceAccount) string { return a.ID },
-		Names: NamesIgnoreCase,
+		Names: NamesAlwaysIgnoreCase,
 		Unique: map[string]func(*model.ServiceAccount) string{
 			"name": func(a *model.ServiceAccount) string { return Key(a.ProjectID, a.Name) },
 		},

@@ -24,6 +24,8 @@ type Tx struct {
 	own    *layer
 	lease  clientv3.LeaseID // for objects in leased collections; 0 means none
 	author string
+	// onNamesake is nil if namesakes are refused.
+	onNamesake func(taken error) error
 }
 
 // Under attaches the objects that the transaction puts in leased collections to a session.
@@ -31,6 +33,9 @@ func (t *Tx) Under(x *Session) { t.lease = x.lease.Lease() }
 
 // OnBehalfOf names the user that the transaction works for; see Schema.Author.
 func (t *Tx) OnBehalfOf(user string) { t.author = user }
+
+// OnNamesake lets decide say what a name that differs from another only in case leads to; see NameRule.
+func (t *Tx) OnNamesake(decide func(taken error) error) { t.onNamesake = decide }
 
 // state is an object as a transaction sees it. A nil *state means that there is no object.
 type state struct {

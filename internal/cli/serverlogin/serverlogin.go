@@ -53,6 +53,6 @@ func (l Login) Overridden(getenv func(string) string) (_ Login, err error) {
 func (l Login) Options(userAgent string) client.Options {
 	return client.Options{
 		Endpoints: append([]string{l.Target}, l.Others...), Token: l.Token, RefreshToken: l.RefreshToken,
-		CAFingerprint: l.Fingerprint, NextCAFingerprint: l.NextFingerprint, UserAgent: userAgent,
+		CAFingerprint: l.Fingerprint, NextCAFingerprint: l.NextFingerprint, UserAgent: userAgent, Strict: true,
 	}
 }

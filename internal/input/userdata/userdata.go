@@ -45,6 +45,11 @@ var (
 // Read returns the text in a file of user data, which may be compressed with gzip and saved in
 // any way that input.Text reads. Public SSH keys become a document that installs them.
 func Read(data []byte) (string, error) {
+	return ReadLeniently(data, func(mistake error) error { return mistake })
+}
+
+// ReadLeniently is like Read, and lets tolerate decide about a text that has already lost characters.
+func ReadLeniently(data []byte, tolerate func(mistake error) error) (string, error) {
 	data, err := decompress(data)
 	if err != nil {
 		return "", err
@@ -54,8 +59,11 @@ func Read(data []byte) (string, error) {
 		return "", err
 	}
 	if at := strings.Index(text, replacement); at >= 0 {
-		return "", fmt.Errorf("line %d has the character U+FFFD, which a wrong encoding leaves behind; send the original as UTF-8, or as gzip in base64",
+		err := fmt.Errorf("line %d has the character U+FFFD, which a wrong encoding leaves behind; send the original as UTF-8, or as gzip in base64",
 			1+strings.Count(text[:at], "\n"))
+		if !hasHeader(text) || tolerate(err) != nil { // without a header, it may be what is left of a compressed file
+			return "", err
+		}
 	}
 	switch text = earlyMarker.ReplaceAllString(text, "$1"); {
 	case startsWith(text, windowsHeaders) && bytes.ContainsRune(data, '\r'):

@@ -32,6 +32,7 @@ export const writes = signal(0);
 
 /** The methods of api throw an error if the request fails. */
 export const api = createClient<paths>({
+  headers: { Prefer: "handling=strict" },
   async fetch(request) {
     const limit = waitsForHost(request) ? hostDeadline : deadline;
     const send = () => fetch(request, { signal: AbortSignal.timeout(limit) }).catch(() => undefined);

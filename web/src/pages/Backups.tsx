@@ -136,8 +136,10 @@ export function ClusterBackups({ cluster }: { cluster: Cluster }) {
   return (
     <>
       <div class="toolbar">
-        <p class="muted">{disabled ? t.backup.unscheduled : t.backup.schedule(intervalMinutes, keep)}
-{!disabled && hasChangeLog(cluster) && ` ${t.backup.retained(retentionOf(cluster))}`}</p>
+        <p class="muted">
+          {disabled ? t.backup.unscheduled : t.backup.schedule(intervalMinutes, keep)}
+          {!disabled && hasChangeLog(cluster) && ` ${t.backup.retained(retentionOf(cluster))}`}
+        </p>
         <Actions
           actions={[
             {

@@ -17,7 +17,9 @@ export const canRestore = (backup: Backup) => can("grant", clusters.get(backup.c
 /** projectFor returns the backup's project. If that is deleted, it returns another that can use the backup. */
 function projectFor({ projectId, tenantId }: Backup) {
   const hasTenant = !!tenants.get(tenantId);
-  const others = projects.all.filter((project) => project.tenantId && (!hasTenant || project.tenantId === tenantId));
+  const others = projects.all.filter(
+    (project) => project.tenantId && (!hasTenant || project.tenantId === tenantId),
+  );
   return projects.get(projectId) ?? others.find((project) => can("create", project));
 }
 

@@ -50,6 +50,7 @@ func (w userWriter) update(ctx context.Context, group string, fn func(tx *store.
 	var committed func()
 	_, err := w.store.Update(ctx, group, func(tx *store.Tx) (err error) {
 		tx.OnBehalfOf(user)
+		tx.OnNamesake(Tolerance(ctx))
 		committed, err = runGuarded(ctx, tx, fn)
 		return err
 	})

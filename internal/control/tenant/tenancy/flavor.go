@@ -7,6 +7,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -19,7 +20,7 @@ func (s *Service) CreateFlavor(ctx context.Context, spec model.FlavorCreateSpec)
 	if spec.Devices, err = acceptDevices(spec); err != nil {
 		return nil, err
 	}
-	if spec.Cost, err = s.acceptCost(spec); err != nil {
+	if spec.Cost, err = s.acceptCost(ctx, spec); err != nil {
 		return nil, err
 	}
 	f := NewFlavor(spec, s.Now())
@@ -27,6 +28,7 @@ func (s *Service) CreateFlavor(ctx context.Context, spec model.FlavorCreateSpec)
 	if task.Steps[0].Warnings, err = deviceWarnings(s.Store, f.Devices); err != nil {
 		return nil, err
 	}
+	task.Steps[0].Warnings = append(task.Steps[0].Warnings, quota.CostWarnings(f.Cost)...)
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		// An operator's flavor takes the place of one that nobody asked for.
 		if old, err := store.Flavors.Find(tx, "name", store.Key(f.Kind, f.Name)); err == nil && old.Automatic && checkUnused(tx, old) == nil {

@@ -38,7 +38,7 @@ func (s *Service) CreateProject(ctx context.Context, tenantID string, spec model
 		if err != nil {
 			return err
 		}
-		limits, err := s.reserveFromTicket(task, ticket, lines, nil)
+		limits, err := s.reserveFromTicket(ctx, task, ticket, lines, nil)
 		if err != nil {
 			return err
 		}
@@ -75,12 +75,12 @@ func reservation(tx *store.Tx, tenantID string, spec model.ResourceTicketReserva
 
 // reserveFromTicket takes lines out of a ticket and returns the project's limits. stored are its
 // present ones. Warnings about the limits go into the task.
-func (s *Service) reserveFromTicket(task *model.Task, t *model.ResourceTicket, lines, stored []model.QuotaLineItem) (quota.Set, error) {
+func (s *Service) reserveFromTicket(ctx context.Context, task *model.Task, t *model.ResourceTicket, lines, stored []model.QuotaLineItem) (quota.Set, error) {
 	charges, err := s.charges()
 	if err != nil {
 		return nil, err
 	}
-	if lines, err = charges.Accept("resourceTicket.limits", lines, stored, t.Limits); err != nil {
+	if lines, err = accept(ctx, charges, "resourceTicket.limits", lines, stored, t.Limits); err != nil {
 		return nil, err
 	}
 	limits, err := quota.Parse("ticket limits", t.Limits)
@@ -127,7 +127,7 @@ func (s *Service) SetProjectQuota(ctx context.Context, operation, id string, cha
 		if err := s.Ledger.Return(ticket.Limits, &ticket.Usage, own.Limits, ticket.ID); err != nil {
 			return err
 		}
-		limits, err := s.reserveFromTicket(task, ticket, change(own.Limits), own.Limits)
+		limits, err := s.reserveFromTicket(ctx, task, ticket, change(own.Limits), own.Limits)
 		if err != nil {
 			return err
 		}

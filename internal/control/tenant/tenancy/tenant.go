@@ -29,7 +29,7 @@ func (s *Service) CreateTenant(ctx context.Context, spec model.TenantCreateSpec)
 	task.TenantID = t.ID
 	var ticket *model.ResourceTicket
 	if spec.Quota != nil {
-		if ticket, err = s.newTicket(task, t.ID, model.QuotaTicket, model.LimitLines(spec.Quota.Items)); err != nil {
+		if ticket, err = s.newTicket(ctx, task, t.ID, model.QuotaTicket, model.LimitLines(spec.Quota.Items)); err != nil {
 			return nil, err
 		}
 	}
@@ -98,10 +98,10 @@ func (s *Service) SetTenantQuota(ctx context.Context, operation, id string, chan
 		switch {
 		case err != nil:
 		case len(tickets) == 0:
-			t, err = s.newTicket(task, id, model.QuotaTicket, change(nil))
+			t, err = s.newTicket(ctx, task, id, model.QuotaTicket, change(nil))
 		case len(tickets) == 1:
 			t = tickets[0]
-			err = s.setTicketLimits(tx, task, t, change(t.Limits))
+			err = s.setTicketLimits(ctx, tx, task, t, change(t.Limits))
 		default:
 			err = severalTickets(tenant, tickets)
 		}

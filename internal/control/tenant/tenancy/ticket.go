@@ -16,7 +16,7 @@ func (s *Service) CreateResourceTicket(ctx context.Context, tenantID string, spe
 		return nil, err
 	}
 	task := s.CompletedTask("CREATE_RESOURCE_TICKET", model.Entity{})
-	t, err := s.newTicket(task, tenantID, spec.Name, spec.Limits)
+	t, err := s.newTicket(ctx, task, tenantID, spec.Name, spec.Limits)
 	if err != nil {
 		return nil, err
 	}
@@ -29,8 +29,8 @@ func (s *Service) CreateResourceTicket(ctx context.Context, tenantID string, spe
 	})
 }
 
-func (s *Service) newTicket(task *model.Task, tenantID, name string, lines []model.QuotaLineItem) (*model.ResourceTicket, error) {
-	limits, err := s.acceptTicketLimits(task, lines, nil)
+func (s *Service) newTicket(ctx context.Context, task *model.Task, tenantID, name string, lines []model.QuotaLineItem) (*model.ResourceTicket, error) {
+	limits, err := s.acceptTicketLimits(ctx, task, lines, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (s *Service) UpdateResourceTicket(ctx context.Context, id string, spec mode
 			return err
 		}
 		task.TenantID = t.TenantID
-		if err := s.setTicketLimits(tx, task, t, spec.Limits); err != nil {
+		if err := s.setTicketLimits(ctx, tx, task, t, spec.Limits); err != nil {
 			return err
 		}
 		return errors.Join(store.ResourceTickets.Put(tx, t), store.Tasks.Put(tx, task))
@@ -86,8 +86,8 @@ func (s *Service) UpdateResourceTicket(ctx context.Context, id string, spec mode
 // setTicketLimits changes a ticket's limits, provided that they cover its projects. Each
 // project needs a limit for every key of its ticket, so a new key is set to the project's
 // current usage.
-func (s *Service) setTicketLimits(tx *store.Tx, task *model.Task, t *model.ResourceTicket, lines []model.QuotaLineItem) error {
-	limits, err := s.acceptTicketLimits(task, lines, t.Limits)
+func (s *Service) setTicketLimits(ctx context.Context, tx *store.Tx, task *model.Task, t *model.ResourceTicket, lines []model.QuotaLineItem) error {
+	limits, err := s.acceptTicketLimits(ctx, task, lines, t.Limits)
 	if err != nil {
 		return err
 	}
