@@ -137,6 +137,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Pools.Resize(ctx, id, id, types.PoolResizeOperation{}); return err },
 		func() error { _, err := c.Pools.Delete(ctx, id, id, true); return err },
 		func() error { _, err := c.Backups.OfCluster(ctx, id); return err },
+		func() error { _, err := c.Backups.OfDeletedClusters(ctx); return err },
 		func() error { _, err := c.Files.Export(ctx); return err },
 		func() error { _, err := c.Files.Plan(ctx, types.FileSet{}); return err },
 		func() error { _, err := c.Files.Step(ctx, types.StepSpec{}); return err },

@@ -38,8 +38,10 @@ This needs root privileges. "make devbox" installs the required packages first.`
 		},
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			o.ServerFlags = args
-			if o.Address, err = netip.ParsePrefix(address); err != nil && address != "" {
-				return fmt.Errorf("--address: %w", err)
+			if cmd.Flags().Changed("address") {
+				if o.Address, err = netip.ParsePrefix(address); err != nil {
+					return fmt.Errorf("--address: %w", err)
+				}
 			}
 			if cmd.Flags().Changed("keep-firewall") {
 				o.KeepFirewall = &keepFirewall
@@ -68,7 +70,7 @@ This needs root privileges. "make devbox" installs the required packages first.`
 	f.IntVar(&o.Hosts, "hosts", 1, "`NUMBER` of LXD daemons to run as hosts")
 	f.IntVar(&o.Port, "port", server.DefaultPort, "`PORT` of the server; the LXD daemons use the next ones")
 	f.StringVar(&o.Bridge, "bridge", "pleiad0", "`NAME` of the network bridge")
-	f.StringVar(&address, "address", "", "`ADDRESS` of the bridge, with its prefix length (default: the present one, or a free private one)")
+	f.StringVar(&address, "address", devbox.DefaultAddress.String(), "`ADDRESS` of the bridge, with its prefix length; beside Tailscale, a new devbox chooses another")
 	f.BoolVar(&keepFirewall, "keep-firewall", false, "add no rule to the machine's firewall, now or later")
 	down := &cobra.Command{
 		Use:   "down",

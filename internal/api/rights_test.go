@@ -69,6 +69,8 @@ func (n namedTokens) Authenticate(ctx context.Context, token string) (model.Call
 // society is a server with two tenants, and a caller for each role on each scope. The ids of
 // the second tenant's objects and the names of its callers start with "zforeign".
 type society struct {
+	// prefer is sent with each request.
+	prefer  string
 	handler http.Handler
 	callers []string
 	ops     *calls
@@ -151,6 +153,7 @@ func (s *society) send(caller, request, body string) (status int, text string) {
 	if caller != "" {
 		r.Header.Set("Authorization", "Bearer "+caller)
 	}
+	r.Header.Set(headerPrefer, s.prefer)
 	s.handler.ServeHTTP(w, r)
 	return w.Code, w.Body.String()
 }

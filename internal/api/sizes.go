@@ -51,7 +51,7 @@ var sizes = map[string]size{
 	"webhookNetworks":   {characters: 255, items: 100},
 	"tags":              {characters: 64},
 
-	"document": {characters: sets.MaxDocument}, "documents": {characters: sets.MaxDocument}, "approved": wordsSize,
+	"document": {characters: sets.MaxDocument}, "documents": {characters: sets.MaxDocument}, "approved": wordsSize, "files": {characters: 4096},
 
 	"url": urlSize, "nextPageLink": urlSize, "previousPageLink": urlSize,
 	"httpProxy": {characters: 512}, "httpsProxy": {characters: 512}, "noProxy": {characters: 512}, "endpoints": {characters: 512},

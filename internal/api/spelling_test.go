@@ -61,6 +61,7 @@ func TestAddOnsInAnyCase(t *testing.T) {
 
 func TestFiltersIgnoreCaseAndRefuseUnknownKeywords(t *testing.T) {
 	in := newInstallation(t)
+	in.prefer = strictHandling
 	in.expect(systemAdministrator, "POST /v1/availabilityzones", `{"name":"north"}`, "COMPLETED")
 	in.Update(func(tx *store.Tx) error {
 		return store.AuditEntries.Put(tx, &model.AuditEntry{Meta: model.Meta{ID: "0"}, Operation: "ofAnotherRelease"})
@@ -88,6 +89,7 @@ func TestFiltersIgnoreCaseAndRefuseUnknownKeywords(t *testing.T) {
 
 func TestNamesAreTakenInAnyCase(t *testing.T) {
 	in := newInstallation(t)
+	in.prefer = strictHandling
 	project := "/v1/projects/" + in.Project
 	for path, rest := range map[string]string{
 		"/v1/tenants": "", "/v1/availabilityzones": "", project + "/service-accounts": "",

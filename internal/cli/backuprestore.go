@@ -26,7 +26,7 @@ func backupRestore(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.prompt.confirm(restoreEffect(b, target)); err != nil {
+		if err := s.prompt.confirmDataLoss(restoreEffect(b, target)); err != nil {
 			return err
 		}
 		task, err := api.Backups.RestoreTo(ctx, b.ClusterID, b.ID, target.String())

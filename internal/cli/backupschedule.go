@@ -26,7 +26,7 @@ func backupSchedule(s *session) *cobra.Command {
 	c := clusters.objectCommand(s, "schedule", "Show or change when a cluster is backed up", nil)
 	c.Use = "schedule CLUSTER"
 	c.Example = `  pleiad cluster backup schedule demo --every 6h --keep 28
-  pleiad cluster backup schedule db --retention 7d`
+  pleiad cluster backup schedule db --retention 168h`
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		if err := flags.check(c.Flags().Changed); err != nil {
 			return err
@@ -104,7 +104,7 @@ func confirmShorterLog(ctx context.Context, s *session, api *client.Client, cl *
 	if !slices.ContainsFunc(backups, reachesBeyond) {
 		return nil
 	}
-	return s.prompt.confirm(fmt.Sprintf("give up restoring cluster %s to the times before %s", cl.Name, timeText(horizon)))
+	return s.prompt.confirmDataLoss(fmt.Sprintf("give up restoring cluster %s to the times before %s", cl.Name, timeText(horizon)))
 }
 
 // scheduleColumns adds the change log's retention for people, if the cluster has one.

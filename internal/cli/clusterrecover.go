@@ -57,7 +57,7 @@ func (f *recoverFlags) run(ctx context.Context, s *session, api *client.Client, 
 		return nil
 	}
 	printRecovery(s.progress.w, plan)
-	if err := s.prompt.confirm("recover cluster " + found.String() + " with these losses"); err != nil {
+	if err := s.prompt.confirmDataLoss("recover cluster " + found.String() + " with these losses"); err != nil {
 		return err
 	}
 	task, err := api.Backups.Recover(ctx, found.ID, plan.Operation)

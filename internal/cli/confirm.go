@@ -8,27 +8,32 @@ import (
 	"golang.org/x/term"
 )
 
-// confirm asks before data is lost. action says what will happen, e.g. "restore cluster demo". A script with
-// --non-interactive or JSON output goes on without --yes, and gets a warning.
+// confirm asks before something is lost. action says what will happen, e.g. "delete pool batch". As in Photon, a script
+// with --non-interactive or JSON output goes on without --yes. JSON alone is no answer if a person can give one.
 func (p *prompter) confirm(action string) error {
-	switch {
-	case p.assumeYes:
+	if p.assumeYes || !p.canAsk() {
 		return nil
-	case p.interactive, p.structured && isTerminal(p.in):
-		return p.askToConfirm(action)
 	}
-
-	fmt.Fprintf(p.out, "Warning: nobody was asked, and this will %s. Pass --yes to confirm that in scripts.\n", action)
-	return nil
+	return p.askToConfirm(action)
 }
 
-// confirmDeletion is confirm for the deletions that Photon had too. Its scripts expect neither a question nor a
-// warning with --non-interactive or JSON output, also if they were started at a terminal.
-func (p *prompter) confirmDeletion(action string) error {
-	if p.interactive || p.structured && isTerminal(p.in) && isTerminal(p.stdout) {
-		return p.confirm(action)
+func (p *prompter) canAsk() bool { return p.interactive || p.structured && isTerminal(p.in) }
+
+// confirmDataLoss is confirm for the data of databases and volumes, and for backups. It warns a script without --yes.
+func (p *prompter) confirmDataLoss(action string) error {
+	if !p.assumeYes && !p.canAsk() {
+		fmt.Fprintf(p.out, "Warning: nobody was asked, and this will %s. Pass --yes to confirm that in scripts.\n", action)
 	}
-	return nil
+	return p.confirm(action)
+}
+
+// confirmDeletion is confirm for the deletions that Photon had too. Its scripts read JSON, and expect no question
+// also if they were started at a terminal.
+func (p *prompter) confirmDeletion(action string) error {
+	if p.structured && !isTerminal(p.stdout) {
+		return nil
+	}
+	return p.confirm(action)
 }
 
 func (p *prompter) askToConfirm(action string) error {

@@ -242,7 +242,7 @@ func (r resource[T, C]) deleteCommand(s *session) *cobra.Command {
 func (r resource[T, C]) confirmDeletion(s *session, found ref) error {
 	action := "delete " + r.text() + " " + found.String()
 	if r.loss != nil && r.loss() != "" {
-		return s.prompt.confirm(action + " " + r.loss())
+		return s.prompt.confirmDataLoss(action + " " + r.loss())
 	}
 	return s.prompt.confirmDeletion(action)
 }

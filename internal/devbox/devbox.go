@@ -41,7 +41,7 @@ type Options struct {
 	// Hosts is the number of LXD daemons, 1 if 0.
 	Hosts int
 	// Bridge is the network interface that connects the hosts, and Address its own address.
-	// If that is zero, a devbox keeps its address, and a new one gets a free one.
+	// If that is zero, a devbox keeps its address, and a new one gets DefaultAddress if that works here.
 	Bridge  string
 	Address netip.Prefix
 	// KeepFirewall forbids changes to the machine's firewall. If it is nil, the last choice stays.
@@ -110,7 +110,7 @@ func Up(ctx context.Context, o Options) error {
 		return fmt.Errorf("the devbox in %s has %d hosts, not %d: take it down first", o.Dir, st.Hosts, o.Hosts)
 	}
 	if !o.Address.IsValid() {
-		if o.Address, err = o.chooseAddress(ctx); err != nil {
+		if o.Address, err = chooseAddress(ctx, o.hostDir(0)); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func TestDownAfterFailedUp(t *testing.T) {
 	var out bytes.Buffer
 	// The first daemon fails because the bridge has no name.
-	o := Options{Dir: t.TempDir(), Hosts: 2, Address: testAddress, Port: 1, Out: &out}
+	o := Options{Dir: t.TempDir(), Hosts: 2, Address: DefaultAddress, Port: 1, Out: &out}
 	if err := Up(t.Context(), o); err == nil || !strings.Contains(err.Error(), "daemon 1") {
 		t.Fatalf("got error %v from Up, want one for daemon 1", err)
 	}

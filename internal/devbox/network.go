@@ -1,6 +1,7 @@
 package devbox
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,9 +23,12 @@ import (
 // sharedRange is that of carriers. Tailscale drops its packets on all interfaces but its own.
 var sharedRange = netip.MustParsePrefix("100.64.0.0/10")
 
-// chooseAddress returns the address that the devbox already has, or else one in a network that the machine does not know.
-func (o *Options) chooseAddress(ctx context.Context) (netip.Prefix, error) {
-	if own := lxdhost.AddressOf(o.hostDir(0)); own.IsValid() {
+// DefaultAddress is the usual address of the devbox's bridge, with the length of its prefix.
+var DefaultAddress = netip.MustParsePrefix("100.64.10.1/24")
+
+// chooseAddress returns the address that the daemon in a directory already has, or else one that works on this machine.
+func chooseAddress(ctx context.Context, daemonDir string) (netip.Prefix, error) {
+	if own := lxdhost.AddressOf(daemonDir); own.IsValid() {
 		return own, nil
 	}
 
@@ -42,16 +46,31 @@ func (o *Options) chooseAddress(ctx context.Context) (netip.Prefix, error) {
 			taken = append(taken, netip.PrefixFrom(a, a.BitLen()))
 		}
 	}
+	if isFree(DefaultAddress, taken) && !reservesSharedRange(ctx) {
+		return DefaultAddress, nil
+	}
 	return freeAddress(taken)
+}
+
+// reservesSharedRange reports whether the machine has Tailscale, running or not, or a rule like Tailscale's.
+func reservesSharedRange(ctx context.Context) bool {
+	_, notInstalled := exec.LookPath("tailscaled")
+	_, notRunning := net.InterfaceByName("tailscale0")
+	rules, _ := exec.CommandContext(ctx, "nft", "list", "ruleset").Output() // starting the daemon reports a missing nft
+	return notInstalled == nil || notRunning == nil || bytes.Contains(rules, []byte(sharedRange.String()))
+}
+
+func isFree(p netip.Prefix, taken []netip.Prefix) bool {
+	const catchAllBits = 8 // a VPN routes everything with shorter prefixes
+	return !slices.ContainsFunc(taken, func(other netip.Prefix) bool { return other.Bits() >= catchAllBits && other.Overlaps(p) })
 }
 
 // freeAddress avoids the default ranges of pods, services and Docker's first bridges.
 func freeAddress(taken []netip.Prefix) (netip.Prefix, error) {
-	const catchAllBits = 8 // a VPN routes everything with shorter prefixes
 	for _, start := range [][2]byte{{192, 168}, {172, 29}, {10, 213}} {
 		for third := byte(210); third < 250; third++ {
 			p := netip.PrefixFrom(netip.AddrFrom4([4]byte{start[0], start[1], third, 1}), 24)
-			if !slices.ContainsFunc(taken, func(other netip.Prefix) bool { return other.Bits() >= catchAllBits && other.Overlaps(p) }) {
+			if isFree(p, taken) {
 				return p, nil
 			}
 		}
@@ -61,7 +80,7 @@ func freeAddress(taken []netip.Prefix) (netip.Prefix, error) {
 
 // checkBridge warns if nodes could not reach the server, because they would only fail to register, much later.
 func (o *Options) checkBridge(ctx context.Context) {
-	err := o.callFromBridge(ctx)
+	err := callFromBridge(ctx, o)
 	if err == nil || ctx.Err() != nil {
 		return
 	}
@@ -81,7 +100,7 @@ ip address add "$4" dev probe
 ip link set dev probe up`
 
 // callFromBridge connects to the server from a network namespace on the bridge, which ends with its thread.
-func (o *Options) callFromBridge(ctx context.Context) error {
+func callFromBridge(ctx context.Context, o *Options) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 
@@ -94,12 +113,12 @@ func (o *Options) callFromBridge(ctx context.Context) error {
 	result := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread() // without an unlock, so that no other goroutine gets the thread
-		result <- o.callFromNewNamespace(ctx, fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), machine.Fd()))
+		result <- callFromNewNamespace(ctx, o, fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), machine.Fd()))
 	}()
 	return <-result
 }
 
-func (o *Options) callFromNewNamespace(ctx context.Context, machine string) error {
+func callFromNewNamespace(ctx context.Context, o *Options, machine string) error {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("create a network namespace: %w", err)
 	}

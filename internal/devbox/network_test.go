@@ -12,20 +12,24 @@ import (
 	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
-var testAddress = netip.MustParsePrefix("100.64.10.1/24")
-
 func TestNewDevboxAvoidsRoutesAndTailscale(t *testing.T) {
-	for routes, want := range map[string]string{
-		"":                             "192.168.210.1/24",
-		"192.168.210.7 128.0.0.0/1":    "192.168.211.1/24",
-		"192.168.0.0/16 172.16.0.0/12": "10.213.210.1/24",
+	const (
+		tailscale = "nft 'add table ip filter; add chain ip filter ts-input; add rule ip filter ts-input ip saddr 100.64.0.0/10 drop'\n"
+		route     = "ip route add table 52 blackhole "
+	)
+	for machineHas, want := range map[string]string{
+		route + "0.0.0.0/1":                  DefaultAddress.String(),
+		route + "100.64.10.7":                "192.168.210.1/24",
+		"ip link add tailscale0 type bridge": "192.168.210.1/24",
+		tailscale + route + "192.168.210.7":  "192.168.211.1/24",
+		tailscale + route + "192.168.0.0/16": "172.29.210.1/24",
 	} {
 		machine := wiretest.New(t)
-		machine.Shell(t, `for route; do ip route add blackhole "$route" table 52; done`, strings.Fields(routes)...)
+		machine.Shell(t, machineHas)
 		machine.Do(t, func() error {
-			got, err := (&Options{Dir: t.TempDir()}).chooseAddress(t.Context())
+			got, err := chooseAddress(t.Context(), t.TempDir())
 			if got.String() != want {
-				t.Errorf("with the routes %q: got %s, want %s", routes, got, want)
+				t.Errorf("after %q: got %s, want %s", machineHas, got, want)
 			}
 			return err
 		})
@@ -33,8 +37,8 @@ func TestNewDevboxAvoidsRoutesAndTailscale(t *testing.T) {
 }
 
 func TestDevboxKeepsItsAddress(t *testing.T) {
-	o := Options{Dir: t.TempDir()}
-	state, _ := json.Marshal(map[string]any{"config": map[string]any{"Address": testAddress}})
+	o, own := Options{Dir: t.TempDir()}, netip.MustParsePrefix("100.64.77.1/24")
+	state, _ := json.Marshal(map[string]any{"config": map[string]any{"Address": own}})
 	if err := os.Mkdir(o.hostDir(0), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -42,14 +46,14 @@ func TestDevboxKeepsItsAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if got, err := o.chooseAddress(t.Context()); got != testAddress {
-		t.Errorf("got %s, %v, want %s", got, err, testAddress)
+	if got, err := chooseAddress(t.Context(), o.hostDir(0)); got != own {
+		t.Errorf("got %s, %v, want %s", got, err, own)
 	}
 }
 
 func TestBlockedBridgeIsReported(t *testing.T) {
 	machine := wiretest.New(t)
-	machine.Shell(t, `ip link add br0 up type bridge; ip address add "$1" dev br0`, testAddress.String())
+	machine.Shell(t, `ip link add br0 up type bridge; ip address add "$1" dev br0`, DefaultAddress.String())
 
 	var server net.Listener
 	machine.Do(t, func() (err error) {
@@ -61,7 +65,7 @@ func TestBlockedBridgeIsReported(t *testing.T) {
 	check := func() string {
 		var out strings.Builder
 		machine.Do(t, func() error {
-			(&Options{Bridge: "br0", Address: testAddress, Port: 9443, Out: &out}).checkBridge(t.Context())
+			(&Options{Bridge: "br0", Address: DefaultAddress, Port: 9443, Out: &out}).checkBridge(t.Context())
 			return nil
 		})
 		return out.String()

@@ -121,7 +121,7 @@ func newSite(t *testing.T) *site {
 	t.Setenv("PLEIAD_TARGET", "https://user.example") // the user's settings, which the devbox must ignore
 	t.Setenv("PLEIAD_TOKEN", "of the user")
 	s := &site{t: t, out: &transcript{}}
-	s.Options = &Options{Dir: t.TempDir(), Exe: exe, Bridge: "vmnet", Address: testAddress, Cluster: "demo", Workers: 1, Out: s.out}
+	s.Options = &Options{Dir: t.TempDir(), Exe: exe, Bridge: "vmnet", Address: DefaultAddress, Cluster: "demo", Workers: 1, Out: s.out}
 	s.Image = nodeImage(t)
 	fleet := sim.New()
 	fleet.AddHost("host", sim.DefaultFacts(64, 64<<30, 1<<40))

@@ -228,9 +228,9 @@ func (d *developer) testCompose(t *testing.T) {
 	database := d.run(t, "docker inspect -f '{{.NetworkSettings.IPAddress}}' shop-db-1")
 	d.prints(t, "docker run --rm $APP sh -c 'echo PING | nc -w 1 "+database+" 6379 || true'", "nc: timed out")
 
-	d.run(t, "docker compose exec -T db sh -c 'echo kept >/anonymous/file'")
+	d.run(t, "docker compose exec -T web sh -c 'echo kept >/anonymous/file'")
 	d.run(t, "CLIENTS=200 docker compose up --detach --wait")
-	d.prints(t, "docker compose exec -T db cat /anonymous/file", "kept")
+	d.prints(t, "docker compose exec -T web cat /anonymous/file", "kept")
 	if now := d.run(t, "docker inspect -f '{{.NetworkSettings.IPAddress}}' shop-db-1"); now == database {
 		t.Errorf("the database still has the address %s, want a new machine", now)
 	}

@@ -38,7 +38,7 @@ func recoverDuringReplacement(t *testing.T, d database) {
 	backup := get[model.ClusterBackup](t, d.b, "cluster", "backup", "create", d.name)
 	d.expect(t, "1000", writeKeys)
 
-	d.b.run(t, time.Minute, "node", "replace", d.name, d.holder(t).Name, "--no-wait")
+	d.b.run(t, time.Minute, "node", "replace", d.holder(t).Name, "--no-wait")
 	eventually(t, "the server is replaced", 10*time.Minute, func() (bool, string) {
 		out, refusal, err := d.b.try(t, time.Minute, "cluster", "recover", d.name, "--dry-run")
 		if err == nil {

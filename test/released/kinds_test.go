@@ -23,7 +23,7 @@ func recordKinds(t *testing.T, commit, dir string) {
 	check(t, err)
 	args := []string{"archive", "--output", file, commit}
 	for name := range strings.Lines(run(t, repository, "git", "ls-tree", "-r", "--name-only", commit)) {
-		if folder, ok := strings.CutSuffix(name, "/kind.yaml\n"); ok {
+		if folder, ok := strings.CutSuffix(name, "/kind.yaml\n"); ok && !strings.HasSuffix(folder, "/testdata") {
 			args = append(args, folder)
 		}
 	}

@@ -4,11 +4,13 @@ services:
   db:
     image: ${REGISTRY}/library/valkey:9
     command: valkey-server --dir /data --appendonly yes --appendfsync always --protected-mode no --maxclients ${CLIENTS:-100}
-    volumes: [data:/data, /anonymous]
+    volumes: [data:/data]
     healthcheck: {test: [CMD, valkey-cli, ping], interval: 1s}
   web:
     image: ${REGISTRY}/library/app:1
     init: true
+    environment: [CLIENTS]
+    volumes: [/anonymous]
     command:
       - sh
       - -ec

@@ -133,7 +133,7 @@ func CheckKept(r store.Reader, before, after *model.Cluster) error {
 		stays := func(v *model.VM) bool { return remaining.Has(v.Number) }
 		if shrinks && len(holders) > 0 && !slices.ContainsFunc(holders, stays) {
 			return model.Errorf(model.CodeStateError, "node %s has the data of cluster %s, and none of the remaining nodes has it yet", holders[0].Name, before.Name).
-				WithAction("wait until they are Ready; or keep that node, and then move its disk to a new one with 'pleiad node replace %s %s'", before.Name, holders[0].Name)
+				WithAction("wait until they are Ready; or keep that node, and then move its disk to a new one with 'pleiad node replace %s'", holders[0].Name)
 		}
 	}
 	return nil

@@ -79,16 +79,10 @@ func (f *family) id() string {
 	return objects.Digest(f.described)
 }
 
-const maxFileName = 4096
-
 func checkLayout(set model.FileSet) error {
-	switch {
-	case set.Layout == nil:
-	case len(set.Layout.Files) != len(set.Documents):
+	if set.Layout != nil && len(set.Layout.Files) != len(set.Documents) {
 		return model.Errorf(model.CodeInvalidEntity, "layout.files has %d entries for %d documents", len(set.Layout.Files), len(set.Documents)).
 			WithAction("name a file for each document, or omit layout")
-	case slices.ContainsFunc(set.Layout.Files, func(name string) bool { return len(name) > maxFileName }):
-		return model.Errorf(model.CodeInvalidEntity, "layout.files has a name of more than %d bytes", maxFileName).WithAction("use shorter paths")
 	}
 	return nil
 }
