@@ -26,6 +26,9 @@ systemd-tmpfiles --create /etc/tmpfiles.d/zfs.conf
 systemctl enable --now ssh.service
 ufw logging off
 ufw allow from 100.64.0.0/10
+ufw allow from 10.244.0.0/16
+ufw route allow from 10.244.0.0/16
+ufw route allow to 10.244.0.0/16
 ufw --force enable`
 
 func newTended(t *testing.T) tended {
@@ -92,7 +95,8 @@ func TestOwnSystemIsLeftAlone(t *testing.T) {
 	t.Run("kubernetes", func(t *testing.T) {
 		m.run(t, 10*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--subnet-id", "yard", "--add-on", "none")
 		m.checkUntouched(t, before)
-		if rules := m.shell(t, m.name, "nft list chain inet pleiad forward"); !strings.Contains(rules, `"eth1"`) {
+		const inNode = "nsenter --mount --target $(cat /run/pleiad-machine/node.pid) "
+		if rules := m.shell(t, m.name, inNode+"nft list chain inet pleiad forward"); !strings.Contains(rules, `"eth1"`) {
 			t.Errorf("got the rules\n%s\nwant the second network kept from the pods", rules)
 		}
 		m.run(t, 10*time.Minute, "cluster", "delete", "demo")

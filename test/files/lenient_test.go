@@ -15,7 +15,10 @@ func (s *site) send(line, body, prefer string) (status int, answer string) {
 	request := must(http.NewRequestWithContext(s.T.Context(), method, s.server.URL+path, strings.NewReader(body)))
 	request.Header = http.Header{"Authorization": {"Bearer admin"}, "Content-Type": {"application/json"}, "Prefer": {prefer}}
 
-	response := must(s.server.Client().Do(request))
+	response, err := s.server.Client().Do(request)
+	if err != nil {
+		s.T.Fatal(err)
+	}
 	defer response.Body.Close()
 	return response.StatusCode, strings.Join(response.Header.Values("Warning"), "\n") + string(must(io.ReadAll(response.Body)))
 }
