@@ -20,6 +20,9 @@ import (
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 )
 
+// networkTimeout limits each look at the machine's network.
+const networkTimeout = 20 * time.Second
+
 // sharedRange is that of carriers. Tailscale drops its packets on all interfaces but its own.
 var sharedRange = netip.MustParsePrefix("100.64.0.0/10")
 
@@ -31,6 +34,9 @@ func chooseAddress(ctx context.Context, daemonDir string) (netip.Prefix, error) 
 	if own := lxdhost.AddressOf(daemonDir); own.IsValid() {
 		return own, nil
 	}
+
+	ctx, cancel := context.WithTimeout(ctx, networkTimeout)
+	defer cancel()
 
 	out, err := exec.CommandContext(ctx, "ip", "-json", "-4", "route", "show", "table", "all").Output()
 	var routes []struct{ Dst string }
@@ -88,7 +94,7 @@ func (o *Options) checkBridge(ctx context.Context) {
 	o.say("warning: nodes on %s cannot reach the server: %v", o.Bridge, err)
 	o.say("  let the machine's firewall admit DNS and TCP port %d from %s", o.Port, o.Address.Masked())
 	if sharedRange.Overlaps(o.Address) {
-		o.say("  Tailscale drops all packets from %s; after 'pleiad devbox down', a new devbox gets another range", sharedRange)
+		o.say("  Tailscale drops all packets from %s; 'pleiad devbox down' deletes this devbox, and a new one gets another range", sharedRange)
 	}
 }
 
@@ -101,7 +107,7 @@ ip link set dev probe up`
 
 // callFromBridge connects to the server from a network namespace on the bridge, which ends with its thread.
 func callFromBridge(ctx context.Context, o *Options) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, networkTimeout)
 	defer cancel()
 
 	machine, err := os.Open("/proc/thread-self/ns/net")
@@ -125,7 +131,7 @@ func callFromNewNamespace(ctx context.Context, o *Options, machine string) error
 
 	_, _, _, last := lxdhost.Config{Address: o.Address}.Ranges()
 	port, address := "plprobe"+strconv.Itoa(os.Getpid()), netip.PrefixFrom(last, o.Address.Bits()).String()
-	defer func() { _ = exec.CommandContext(context.WithoutCancel(ctx), "ip", "link", "delete", "probe").Run() }() // it may not exist
+	defer removeProbe(ctx)
 
 	if out, err := exec.CommandContext(ctx, "sh", "-ec", plugScript, "sh", machine, o.Bridge, port, address).CombinedOutput(); err != nil {
 		return fmt.Errorf("connect a probe to the bridge: %w: %s", err, out)
@@ -136,4 +142,11 @@ func callFromNewNamespace(ctx context.Context, o *Options, machine string) error
 		return err
 	}
 	return conn.Close()
+}
+
+// removeProbe takes the probe off the bridge at once. The end of its namespace would do that only later.
+func removeProbe(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), networkTimeout)
+	defer cancel()
+	_ = exec.CommandContext(ctx, "ip", "link", "delete", "probe").Run() // it may not exist
 }
