@@ -86,7 +86,8 @@ func TestBackupsLastFromTheDeletionOfTheirCluster(t *testing.T) {
 
 	project := w.newProject(w.Tenant, "next")
 	w.unpacked <- nil
-	w.Done(w.s.Clusters.CreateCluster(t.Context(), project, model.ClusterCreateSpec{Name: "db", Type: "CACHE", BackupID: b.ID, RestoreTime: end.String()}))
+	restored := model.ClusterCreateSpec{Name: "db", Type: "CACHE", BackupID: b.ID, RestoreTime: end.String()}
+	w.Done(w.s.Clusters.CreateCluster(t.Context(), project, restored))
 
 	w.skip(2 * day)
 	controltest.Await(w.World, store.ClusterBackups, "the backup to expire", func() bool { return !slices.Contains(w.completed(), b.ID) })

@@ -79,7 +79,11 @@ func TakeImage(tx *store.Tx, img *model.Image) error {
 	}
 	cost := quota.ImageCost(img.Size)
 	img.Cost = cost.Lines()
-	return errors.Join(ReserveQuota(p, cost), store.Projects.Put(tx, p))
+	if err := ReserveQuota(p, cost); err != nil {
+		return err
+	}
+
+	return store.Projects.Put(tx, p)
 }
 
 // ReturnImage releases the quota that an image uses, if any. The caller stores the image.
@@ -105,7 +109,11 @@ func (l *Ledger) ReturnVM(tx *store.Tx, v *model.VM) error {
 	if err != nil {
 		return store.IgnoreNotFound(err) // a held orphan belongs to no project
 	}
-	return errors.Join(l.ReturnQuota(p, v.Cost), store.Projects.Put(tx, p))
+	if err := l.ReturnQuota(p, v.Cost); err != nil {
+		return err
+	}
+
+	return store.Projects.Put(tx, p)
 }
 
 // returnNode releases the quota of a cluster node. If the cluster is being deleted, it releases
@@ -119,7 +127,12 @@ func (l *Ledger) returnNode(tx *store.Tx, v *model.VM) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(
-		l.Return(nil, &cl.Reserved, v.Cost, cl.ID), l.ReturnQuota(p, v.Cost),
-		store.Projects.Put(tx, p), store.Clusters.Put(tx, cl))
+	if err := l.Return(nil, &cl.Reserved, v.Cost, cl.ID); err != nil {
+		return err
+	}
+	if err := l.ReturnQuota(p, v.Cost); err != nil {
+		return err
+	}
+
+	return errors.Join(store.Projects.Put(tx, p), store.Clusters.Put(tx, cl))
 }

@@ -14,11 +14,22 @@ var ErrNotAdmitted = errors.New("a host does not admit the tenant")
 // returns ErrNotAdmitted.
 func (l *Ledger) Transfer(tx *store.Tx, vms []*model.VM, tenantID string) error {
 	usages, err := l.transferred(tx, vms, tenantID)
-	for _, u := range usages {
-		h, _ := l.host(u.HostID)
-		err = errors.Join(err, HostUsages.Put(tx, &u), keepFor(tx, h, tenantID))
+	if err != nil {
+		return err
 	}
-	return err
+
+	for _, u := range usages {
+		if err := HostUsages.Put(tx, &u); err != nil {
+			return err
+		}
+
+		h, _ := l.host(u.HostID)
+		if err := keepFor(tx, h, tenantID); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 // CheckTransfer returns the error that Transfer would return.

@@ -133,7 +133,14 @@ func charge(tx *store.Tx, l *ledger.Ledger, cl *model.Cluster, addresses int) er
 	}
 	cost := quota.Set{quota.KeyFloatingIP: quota.Count(int64(max(addresses, -addresses)))}
 	if addresses < 0 {
-		return errors.Join(l.Return(nil, &cl.Reserved, cost.Lines(), cl.ID), l.ReturnQuota(p, cost.Lines()), store.Projects.Put(tx, p))
+		if err := l.Return(nil, &cl.Reserved, cost.Lines(), cl.ID); err != nil {
+			return err
+		}
+		if err := l.ReturnQuota(p, cost.Lines()); err != nil {
+			return err
+		}
+
+		return store.Projects.Put(tx, p)
 	}
 	if err := ledger.ReserveQuota(p, cost); err != nil {
 		return err

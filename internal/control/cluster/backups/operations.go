@@ -93,7 +93,14 @@ func (s *Service) CreateBackup(ctx context.Context, clusterID string, spec model
 		if err := store.ClusterBackups.CheckName(tx, b); err != nil && spec.Name != "" {
 			return err
 		}
-		return errors.Join(s.begin(tx, d), tasks.SetProject(tx, task, b.ProjectID), store.Tasks.Put(tx, task))
+		if err := s.begin(tx, d); err != nil {
+			return err
+		}
+		if err := tasks.SetProject(tx, task, b.ProjectID); err != nil {
+			return err
+		}
+
+		return store.Tasks.Put(tx, task)
 	})
 }
 

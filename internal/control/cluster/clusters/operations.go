@@ -64,7 +64,20 @@ func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID strin
 	cl.TaskID = task.ID
 	return task, r.Place(ctx, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			return errors.Join(admission.CheckProvider(tx, cl), s.inherit(tx, cl), r.Reserve(tx, places, k.Addresses(cl)...), addons.Store(tx, s.Ledger, *cl, model.AddOnChange{}), store.Tasks.Put(tx, task))
+			if err := admission.CheckProvider(tx, cl); err != nil {
+				return err
+			}
+			if err := s.inherit(tx, cl); err != nil {
+				return err
+			}
+			if err := r.Reserve(tx, places, k.Addresses(cl)...); err != nil {
+				return err
+			}
+			if err := addons.Store(tx, s.Ledger, *cl, model.AddOnChange{}); err != nil {
+				return err
+			}
+
+			return store.Tasks.Put(tx, task)
 		})
 	})
 }

@@ -115,7 +115,17 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 			message := fmt.Sprintf("%s replaces %s: %s", to, old.Name, lost.Why)
 			now.Conditions = model.SetCondition(now.Conditions, model.Condition{Type: model.ConditionNodesReplaced, Status: "True", Reason: "Replaced",
 				Message: "last repair, started " + time.UnixMilli(c.Now()).UTC().Format("2006-01-02 15:04 UTC: ") + message, Time: c.Now()})
-			return errors.Join(store.VMs.Put(tx, v), r.Reserve(tx, places), store.Clusters.Put(tx, now), history.NoteNode(tx, v, message, c.Now()))
+			if err := store.VMs.Put(tx, v); err != nil {
+				return err
+			}
+			if err := r.Reserve(tx, places); err != nil {
+				return err
+			}
+			if err := store.Clusters.Put(tx, now); err != nil {
+				return err
+			}
+
+			return history.NoteNode(tx, v, message, c.Now())
 		})
 	})
 	return old.Name, to, err

@@ -67,12 +67,21 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if err := tasks.SetProject(tx, task, now.ProjectID); err != nil {
 			return err
 		}
-		err = s.supersede(tx, now, model.Errorf(model.CodeConcurrentTask, "the cluster is being changed to image %s", img.Name).With("task", task.ID))
+
+		canceled := model.Errorf(model.CodeConcurrentTask, "the cluster is being changed to image %s", img.Name).With("task", task.ID)
+		if err := s.supersede(tx, now, canceled); err != nil {
+			return err
+		}
+
 		now = withImage(now, k, img)
 		now.State, now.ErrorReason, now.TaskID = model.ClusterResizing, "", task.ID
 		now.UpgradeCanceled, now.PreviousSize = false, nil
 		now.SetDrain(drain)
-		return errors.Join(err, addons.Store(tx, s.Ledger, *now, model.AddOnChange{}), store.Tasks.Put(tx, task))
+		if err := addons.Store(tx, s.Ledger, *now, model.AddOnChange{}); err != nil {
+			return err
+		}
+
+		return store.Tasks.Put(tx, task)
 	})
 }
 

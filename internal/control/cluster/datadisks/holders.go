@@ -29,7 +29,9 @@ func isCurrent(cl *model.Cluster, d *model.Disk) bool {
 
 // record notes on the disks of the holders which data they have. It returns the cluster and its disks as
 // they are then. A node gets clients only after this, so no write reaches a disk that counts as empty.
-func (k *Keeper) record(ctx context.Context, cl *model.Cluster, nodes []*model.VM, holders []kind.Holder) (*model.Cluster, []*model.Disk, error) {
+func (k *Keeper) record(
+	ctx context.Context, cl *model.Cluster, nodes []*model.VM, holders []kind.Holder,
+) (*model.Cluster, []*model.Disk, error) {
 	all, err := ofCluster(k.Store, cl.ID)
 	if err != nil || len(unrecorded(cl, nodes, holders, all)) == 0 {
 		return cl, all, err

@@ -128,7 +128,11 @@ func (s *Service) accept(ctx context.Context, p *model.Project, o offer) (*model
 	task := s.claimTask(p, o.cluster)
 	tasks.End(task, nil, s.Now())
 	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-		return errors.Join(s.claim(tx, o.cluster.ID, o.like), store.Tasks.Put(tx, task))
+		if err := s.claim(tx, o.cluster.ID, o.like); err != nil {
+			return err
+		}
+
+		return store.Tasks.Put(tx, task)
 	})
 }
 

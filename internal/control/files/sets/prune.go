@@ -76,7 +76,8 @@ func (p *planner) prune(r *applied.Record) []*item {
 		p.failure = err
 		return nil
 	}
-	it := &item{ObjectChange: model.ObjectChange{Object: d.Key().String(), Current: r.Document, Origin: r.Origin}, document: d, leaves: true}
+	change := model.ObjectChange{Object: d.Key().String(), Current: r.Document, Origin: r.Origin}
+	it := &item{ObjectChange: change, document: d, leaves: true}
 	if t, err := locate(p.view, d, ""); err != nil || t.record.Creator != p.set.Name {
 		it.Action = model.ActionRelease
 	}

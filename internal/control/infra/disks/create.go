@@ -73,7 +73,11 @@ func (s *Service) Create(ctx context.Context, d *model.Disk, where placement.Nod
 	request := placement.Request{Tenant: placement.Tenant{ID: p.TenantID}, Nodes: []placement.Node{where}}
 	return task, s.Ledger.Place(ctx, request, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			return errors.Join(s.reserve(tx, *d, places), store.Tasks.Put(tx, task))
+			if err := s.reserve(tx, *d, places); err != nil {
+				return err
+			}
+
+			return store.Tasks.Put(tx, task)
 		})
 	})
 }

@@ -211,7 +211,11 @@ func (r *Reconciler) change(ctx context.Context, w *reconcile.Writer, id string,
 		if err != nil || d.Deleting {
 			return store.IgnoreNotFound(err)
 		}
-		return errors.Join(change(tx, d), store.Disks.Put(tx, d))
+		if err := change(tx, d); err != nil {
+			return err
+		}
+
+		return store.Disks.Put(tx, d)
 	})
 }
 

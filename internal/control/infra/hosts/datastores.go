@@ -92,7 +92,11 @@ func handOverDisks(ctx context.Context, r store.Reader, w tasks.Writer, hostID s
 			if err != nil || d.HostID != hostID || d.State != model.DiskDetached || len(d.VMs) > 0 || d.Deleting {
 				return store.IgnoreNotFound(err)
 			}
-			return errors.Join(ledger.HandOver(tx, d, to), store.Disks.Put(tx, d))
+			if err := ledger.HandOver(tx, d, to); err != nil {
+				return err
+			}
+
+			return store.Disks.Put(tx, d)
 		})
 		if err != nil {
 			return err

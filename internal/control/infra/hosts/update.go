@@ -59,12 +59,18 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 		if len(spec.Metadata) > 0 {
 			h.Metadata = after.Metadata
 			scope := scopeOf(before.connector.Describe().Settings, h.Metadata)
-			if err := cmp.Or(setScope(tx, h, scope, facts), checkNewFacts(tx, h, facts)); err != nil {
+			if err := setScope(tx, h, scope, facts); err != nil {
+				return err
+			}
+			if err := checkNewFacts(tx, h, facts); err != nil {
 				return err
 			}
 		}
 		if spec.TenantID != nil {
-			if err := cmp.Or(checkTenant(tx, *spec.TenantID), ledger.Dedicate(tx, h, *spec.TenantID)); err != nil {
+			if err := checkTenant(tx, *spec.TenantID); err != nil {
+				return err
+			}
+			if err := ledger.Dedicate(tx, h, *spec.TenantID); err != nil {
 				return err
 			}
 		}
@@ -74,7 +80,11 @@ func (s *Service) UpdateHost(ctx context.Context, id string, spec model.HostUpda
 		h.Username, h.Fingerprint, h.PresentedFingerprint = after.Username, after.Fingerprint, ""
 		// Marking the host reachable wakes everything that waits for it.
 		h.Conditions = model.SetCondition(h.Conditions, model.Condition{Type: model.ConditionReachable, Status: "True", Time: s.Now()})
-		return errors.Join(setFacts(s.Base, tx, h, facts), store.Secrets.Put(tx, secretToStore(s.Connectors, h, after.Password)), store.Tasks.Put(tx, task))
+		if err := setFacts(s.Base, tx, h, facts); err != nil {
+			return err
+		}
+
+		return errors.Join(store.Secrets.Put(tx, secretToStore(s.Connectors, h, after.Password)), store.Tasks.Put(tx, task))
 	})
 	if err != nil {
 		return nil, err

@@ -95,7 +95,11 @@ func (f *Files) Create(ctx context.Context, w *reconcile.Writer, id, projectID, 
 	img.ProjectID = projectID
 	describe(img, file)
 	err = w.UpdateLedgers(ctx, func(tx *store.Tx) error {
-		return errors.Join(ledger.TakeImage(tx, img), store.Images.Put(tx, img))
+		if err := ledger.TakeImage(tx, img); err != nil {
+			return err
+		}
+
+		return store.Images.Put(tx, img)
 	})
 	if err != nil && !errors.Is(err, store.ErrUnknownOutcome) {
 		return errors.Join(err, f.local.Delete(id))

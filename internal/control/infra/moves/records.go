@@ -43,11 +43,17 @@ func (m *move) load(ctx context.Context) error {
 
 func (m *move) change(ctx context.Context, f edit) error {
 	return m.transact(ctx, func(tx *store.Tx, v *model.VM, volumes []*model.Disk) error {
-		err := f(tx, v, volumes)
-		for _, d := range volumes {
-			err = errors.Join(err, store.Disks.Put(tx, d))
+		if err := f(tx, v, volumes); err != nil {
+			return err
 		}
-		return errors.Join(err, store.VMs.Put(tx, v))
+
+		for _, d := range volumes {
+			if err := store.Disks.Put(tx, d); err != nil {
+				return err
+			}
+		}
+
+		return store.VMs.Put(tx, v)
 	})
 }
 

@@ -50,7 +50,13 @@ func (s *Service) CreateSubnet(ctx context.Context, spec model.SubnetCreateSpec)
 		n.State, task = model.StateCreating, s.NewTask(opCreate, task.Entity, opCreate)
 	}
 	return task, s.Update(ctx, func(tx *store.Tx) error {
-		if err := cmp.Or(completeOwner(tx, n), checkGateway(tx, n), s.checkNeighbors(tx, n)); err != nil {
+		if err := completeOwner(tx, n); err != nil {
+			return err
+		}
+		if err := checkGateway(tx, n); err != nil {
+			return err
+		}
+		if err := s.checkNeighbors(tx, n); err != nil {
 			return err
 		}
 		count, err := store.Subnets.Count(tx, store.Query{Index: "default", Value: n.Owner()})
@@ -177,7 +183,11 @@ func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.Subnet
 			return err
 		}
 		n.CIDR, n.Gateway, n.DNS, n.RangeStart, n.RangeEnd = ranged.CIDR, ranged.Gateway, ranged.DNS, ranged.RangeStart, ranged.RangeEnd
-		return cmp.Or(checkOptions(n), s.checkNeighbors(tx, n))
+		if err := checkOptions(n); err != nil {
+			return err
+		}
+
+		return s.checkNeighbors(tx, n)
 	})
 }
 

@@ -45,7 +45,11 @@ func (s *Service) CreateVM(ctx context.Context, projectID string, spec model.VMC
 	wanted := placement.Request{Tenant: placement.Tenant{ID: r.tenantID}, Nodes: []placement.Node{r.node}}
 	return task, s.Ledger.Place(ctx, wanted, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			return errors.Join(r.reserve(tx, places), store.Tasks.Put(tx, task))
+			if err := r.reserve(tx, places); err != nil {
+				return err
+			}
+
+			return store.Tasks.Put(tx, task)
 		})
 	})
 }

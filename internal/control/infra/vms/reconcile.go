@@ -353,7 +353,11 @@ func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, v *model.V
 		if err != nil {
 			return store.IgnoreNotFound(err)
 		}
-		return errors.Join(ledger.ReleaseVM(tx, v), r.forget(tx, v))
+		if err := ledger.ReleaseVM(tx, v); err != nil {
+			return err
+		}
+
+		return r.forget(tx, v)
 	})
 }
 
@@ -368,7 +372,20 @@ func Remove(ctx context.Context, d hypervisor.Driver, id string) error {
 // forget deletes a VM's record, releases its quota and ends its deletion task. It does not
 // release host capacity or addresses.
 func (r *Reconciler) forget(tx *store.Tx, v *model.VM) error {
-	return errors.Join(r.Ledger.ReturnVM(tx, v), r.releaseVolumes(tx, v), r.EndOpen(tx, v.ID, opDelete, nil), nodes.Forget(tx, v.ID), store.VMs.Delete(tx, v.ID))
+	if err := r.Ledger.ReturnVM(tx, v); err != nil {
+		return err
+	}
+	if err := r.releaseVolumes(tx, v); err != nil {
+		return err
+	}
+	if err := r.EndOpen(tx, v.ID, opDelete, nil); err != nil {
+		return err
+	}
+	if err := nodes.Forget(tx, v.ID); err != nil {
+		return err
+	}
+
+	return store.VMs.Delete(tx, v.ID)
 }
 
 // abandon turns a VM that cannot be deleted into an orphan. Its deletion is complete for the

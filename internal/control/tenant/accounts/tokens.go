@@ -256,7 +256,11 @@ func (a *Authenticator) issue(ctx context.Context, caller model.Caller, spec mod
 func (a *Authenticator) RevokeToken(ctx context.Context, id string) (*model.Task, error) {
 	task := a.CompletedTask("REVOKE_TOKEN", model.Entity{ID: id, Kind: "token"})
 	return task, a.Update(ctx, func(tx *store.Tx) error {
-		return errors.Join(editToken(tx, id, a.revoke), store.Tasks.Put(tx, task))
+		if err := editToken(tx, id, a.revoke); err != nil {
+			return err
+		}
+
+		return store.Tasks.Put(tx, task)
 	})
 }
 

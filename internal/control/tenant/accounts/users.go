@@ -137,8 +137,11 @@ func (s *Service) CreateServiceAccount(ctx context.Context, projectID string, sp
 			p.RoleBindings = model.ChangeRoles(p.RoleBindings, model.RoleBindingDelta{Principal: a.Principal, Action: "ADD", Role: spec.Role})
 		}
 		task.TenantID, task.ProjectID = t.ID, p.ID
-		return errors.Join(policy.ValidateBindings("project", p.RoleBindings),
-			store.ServiceAccounts.Put(tx, a), store.Projects.Put(tx, p), store.Tasks.Put(tx, task))
+		if err := policy.ValidateBindings("project", p.RoleBindings); err != nil {
+			return err
+		}
+
+		return errors.Join(store.ServiceAccounts.Put(tx, a), store.Projects.Put(tx, p), store.Tasks.Put(tx, task))
 	})
 }
 

@@ -18,7 +18,9 @@ func (s *Service) charges() (quota.Charges, error) {
 }
 
 // accept checks the lines of a request as strictly as its sender wants.
-func accept(ctx context.Context, c quota.Charges, field string, lines, stored, ticket []model.QuotaLineItem) ([]model.QuotaLineItem, error) {
+func accept(
+	ctx context.Context, c quota.Charges, field string, lines, stored, ticket []model.QuotaLineItem,
+) ([]model.QuotaLineItem, error) {
 	if tasks.IsLenient(ctx) {
 		return c.Tolerate(field, lines, stored, ticket)
 	}

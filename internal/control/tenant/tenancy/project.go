@@ -75,7 +75,9 @@ func reservation(tx *store.Tx, tenantID string, spec model.ResourceTicketReserva
 
 // reserveFromTicket takes lines out of a ticket and returns the project's limits. stored are its
 // present ones. Warnings about the limits go into the task.
-func (s *Service) reserveFromTicket(ctx context.Context, task *model.Task, t *model.ResourceTicket, lines, stored []model.QuotaLineItem) (quota.Set, error) {
+func (s *Service) reserveFromTicket(
+	ctx context.Context, task *model.Task, t *model.ResourceTicket, lines, stored []model.QuotaLineItem,
+) (quota.Set, error) {
 	charges, err := s.charges()
 	if err != nil {
 		return nil, err

@@ -2,7 +2,6 @@ package tenancy
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
@@ -68,7 +67,11 @@ func scopeOf[T any](c *store.Collection[T], missing model.Code, of func(*T) acce
 			if err != nil {
 				return err
 			}
-			return errors.Join(change(of(v)), c.Put(tx, v))
+			if err := change(of(v)); err != nil {
+				return err
+			}
+
+			return c.Put(tx, v)
 		},
 		naming: func(r store.Reader, principal string) (ids []string, err error) {
 			all, _, err := c.List(r, store.Query{})
@@ -118,7 +121,11 @@ func (s *Service) SetRoles(ctx context.Context, operation, noun, id string, chan
 					return err
 				}
 			}
-			return errors.Join(policy.ValidateBindings(noun, *a.bindings), store.Tasks.Put(tx, task))
+			if err := policy.ValidateBindings(noun, *a.bindings); err != nil {
+				return err
+			}
+
+			return store.Tasks.Put(tx, task)
 		})
 	})
 }

@@ -29,7 +29,9 @@ func (s *Service) CreateResourceTicket(ctx context.Context, tenantID string, spe
 	})
 }
 
-func (s *Service) newTicket(ctx context.Context, task *model.Task, tenantID, name string, lines []model.QuotaLineItem) (*model.ResourceTicket, error) {
+func (s *Service) newTicket(
+	ctx context.Context, task *model.Task, tenantID, name string, lines []model.QuotaLineItem,
+) (*model.ResourceTicket, error) {
 	limits, err := s.acceptTicketLimits(ctx, task, lines, nil)
 	if err != nil {
 		return nil, err
@@ -86,7 +88,9 @@ func (s *Service) UpdateResourceTicket(ctx context.Context, id string, spec mode
 // setTicketLimits changes a ticket's limits, provided that they cover its projects. Each
 // project needs a limit for every key of its ticket, so a new key is set to the project's
 // current usage.
-func (s *Service) setTicketLimits(ctx context.Context, tx *store.Tx, task *model.Task, t *model.ResourceTicket, lines []model.QuotaLineItem) error {
+func (s *Service) setTicketLimits(
+	ctx context.Context, tx *store.Tx, task *model.Task, t *model.ResourceTicket, lines []model.QuotaLineItem,
+) error {
 	limits, err := s.acceptTicketLimits(ctx, task, lines, t.Limits)
 	if err != nil {
 		return err
