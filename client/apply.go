@@ -78,7 +78,10 @@ func (a Apply) runStage(ctx context.Context, c *Client, changes []types.ObjectCh
 }
 
 func (a Apply) firstStep(change types.ObjectChange) types.StepSpec {
-	spec := types.StepSpec{Set: a.Set.Name, Document: change.Current, Action: change.Action, ObjectID: change.ObjectID, Origin: change.Origin}
+	spec := types.StepSpec{
+		Set: a.Set.Name, Action: change.Action,
+		Document: change.Current, ObjectID: change.ObjectID, Origin: change.Origin,
+	}
 	if change.Document != nil {
 		spec.Document = a.Set.Documents[*change.Document]
 	}

@@ -74,7 +74,10 @@ func New(o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{connection: &connection{pins: pins, userAgent: o.UserAgent, strict: o.Strict, timeout: o.Timeout, firstByte: firstByteTimeout}}
+	c := &Client{connection: &connection{
+		pins: pins, userAgent: o.UserAgent, strict: o.Strict,
+		timeout: o.Timeout, firstByte: firstByteTimeout,
+	}}
 	c.session.refreshToken, c.session.refreshed = o.RefreshToken, o.Refreshed
 	c.session.token.Store(&o.Token)
 	c.newNouns()

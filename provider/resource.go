@@ -108,7 +108,9 @@ func (r objectResource) update(ctx context.Context, state, plan attributes, priv
 }
 
 // result returns the state after a change: its plan, with values for what that has left unknown.
-func (r objectResource) result(ctx context.Context, plan tftypes.Value, id string, private privateState, diags *diag.Diagnostics) tftypes.Value {
+func (r objectResource) result(
+	ctx context.Context, plan tftypes.Value, id string, private privateState, diags *diag.Diagnostics,
+) tftypes.Value {
 	key, err := r.key(attributesOf(plan))
 	state := attributes{attrID: idOf(key), attrObjectID: text(id), attrAppliedAt: text(time.Now().UTC().Format(time.RFC3339))}
 	err = errors.Join(err, r.readOutputs(ctx, state))

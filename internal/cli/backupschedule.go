@@ -79,7 +79,9 @@ func (f scheduleFlags) applyTo(was types.BackupSchedule) types.BackupSchedule {
 }
 
 // setSchedule asks before it shortens a change log, and returns the changed cluster.
-func setSchedule(ctx context.Context, s *session, api *client.Client, cl *types.Cluster, schedule types.BackupSchedule) (*types.Cluster, error) {
+func setSchedule(
+	ctx context.Context, s *session, api *client.Client, cl *types.Cluster, schedule types.BackupSchedule,
+) (*types.Cluster, error) {
 	if err := confirmShorterLog(ctx, s, api, cl, schedule); err != nil {
 		return nil, err
 	}

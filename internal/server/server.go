@@ -97,7 +97,8 @@ func Run(ctx context.Context, o Options) (err error) {
 	hostname, _ := os.Hostname() // only for display: replicas are identified by id
 	name := fmt.Sprintf("%s:%d", hostname, port)
 	controller := control.New(control.Config{
-		Store: st, Kinds: o.Kinds, Library: &declared.Library{Mends: kinds.Mends()}, SoloRoles: []kind.SoloRole{spec.Role}, Connectors: o.Connectors, Images: images, Identity: identity.control(),
+		Store: st, Kinds: o.Kinds, Library: &declared.Library{Mends: kinds.Mends()}, SoloRoles: []kind.SoloRole{spec.Role},
+		Connectors: o.Connectors, Images: images, Identity: identity.control(),
 		NodeEndpoints: endpoints, StoreEndpoints: o.EtcdEndpoints, Replica: id, ReplicaName: name, Version: o.Version,
 		CertificateValidity: o.CertificateValidity, MachineIDs: o.machineIDs(), Peers: peers{identity, id}, Logger: o.Logger,
 		Providers: &files.providers, AuditRetention: o.AuditRetention, AuditMaxEntries: int(o.AuditMaxEntries), AuditExport: export,

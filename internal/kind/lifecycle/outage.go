@@ -185,7 +185,9 @@ func (c outage) explain(cond, nodes *model.Condition) {
 
 // startsOver reports whether a new node will take over the data disk of the only voter.
 func (c outage) startsOver(g *Group) bool {
-	return g == c.Control && c.Stateless && !g.Wanted.Any(LacksData) && g.Nodes.Where(isVoter).Every(func(n *Node) bool { return !n.Wanted || n.Health.Inactive() })
+	leavesOrIsDown := func(n *Node) bool { return !n.Wanted || n.Health.Inactive() }
+
+	return g == c.Control && c.Stateless && !g.Wanted.Any(LacksData) && g.Nodes.Where(isVoter).Every(leavesOrIsDown)
 }
 
 func (c outage) advice(g *Group) string {
