@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
@@ -22,6 +23,8 @@ const (
 	addOnTag = "node"
 	// importedPrefix sorts imported manifests, which define resource types, before their users.
 	importedPrefix = "00-"
+	// noAddOns, in place of a directory, leaves out the built-in add-ons.
+	noAddOns = "none"
 )
 
 // addOnRecipe is the content of an add-on's images.yaml.
@@ -51,6 +54,12 @@ func (r *recipe) includeAddOns(dirs []string) error {
 	if err != nil {
 		return err
 	}
+
+	if i := slices.Index(dirs, noAddOns); i >= 0 {
+		builtIn = nil
+		dirs = slices.Concat(dirs[:i], dirs[i+1:])
+	}
+
 	for _, name := range builtIn {
 		dir := path.Dir(name)
 		folder, err := fs.Sub(r.files, dir)

@@ -176,3 +176,17 @@ func TestNodeSource(t *testing.T) {
 		t.Errorf("add the missing packages to source.go: %v", err)
 	}
 }
+
+func TestImageWithoutBuiltInAddOns(t *testing.T) {
+	r, _, err := findRecipe(Kubernetes, "none", writeAddOn(t, nil))
+	check(t, err)
+	if len(r.addOns) != 1 {
+		t.Errorf("got the add-ons %v, want only the operator's", r.describeAddOns())
+	}
+
+	rel, err := r.release("")
+	check(t, err)
+	if got := join(rel.compilation(FromSource).components); strings.Contains(got, "traefik") || !strings.Contains(got, "coredns") {
+		t.Errorf("got the components %s, want those of Kubernetes alone", got)
+	}
+}

@@ -76,7 +76,8 @@ type Options struct {
 	// pleiad/nodeimage in the user's cache directory. Its file system must support
 	// file owners and modes.
 	CacheDir string
-	// AddOns are the directories of add-ons to include with the built-in ones.
+	// AddOns are the directories of add-ons to include with the built-in ones. The word "none"
+	// leaves out the built-in ones.
 	AddOns []string
 	// AgentPath is a statically linked pleiad program of this release that nodes run as their
 	// agent. The default is pleiad-agent, which needs less memory: that of the package, or else a
@@ -164,7 +165,8 @@ type builder struct {
 	options   Options
 	release   *release
 	arch      string
-	goVersion string
+	goVersion string // of the machine's own Go
+	toolchain toolchain
 	agentFile string
 	agentSum  string
 	cache     *cache
@@ -191,6 +193,7 @@ func Build(ctx context.Context, o Options) (_ Result, err error) {
 		return Result{}, fmt.Errorf("build a node image: %w", err)
 	}
 	res.Elapsed = time.Since(start)
+	res.Warnings = append(res.Warnings, b.toolchain.warnings...)
 	return res, nil
 }
 

@@ -61,7 +61,7 @@ func (b *builder) compileComponent(ctx context.Context, c component) (_ entry, e
 	if err != nil {
 		return entry{}, err
 	}
-	k, err := key("component", componentStage, c, files, b.goVersion, b.arch)
+	k, err := key("component", componentStage, c, files, b.toolchain.choose(ctx).version, b.arch)
 	if err != nil {
 		return entry{}, err
 	}
@@ -139,6 +139,7 @@ func (b *builder) compile(ctx context.Context, c component, files map[string]str
 	if err != nil {
 		return "", err
 	}
+	g.env = append(g.env, "GOTOOLCHAIN="+b.toolchain.choose(ctx).setting)
 	if err := g.run(ctx, c.Binaries, dir); err != nil {
 		return "", err
 	}

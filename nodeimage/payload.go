@@ -187,7 +187,8 @@ func (b *builder) compileAgent(ctx context.Context) error {
 		LDFlags:  []string{"-buildid=", "-X 'main.version=${version}'"},
 		Binaries: []binary{{Name: name, Package: "./cmd/" + name}},
 	}
-	e, err := b.stage("agent", c.Version, []any{componentStage, c, files, b.goVersion, b.arch}, func(dir string, step *step) error {
+	inputs := []any{componentStage, c, files, b.toolchain.choose(ctx).version, b.arch}
+	e, err := b.stage("agent", c.Version, inputs, func(dir string, step *step) error {
 		_, err := b.compile(ctx, c, files, dir, step)
 		return err
 	})

@@ -37,8 +37,8 @@ The command must run as root, and uses the machine's apt sources. A first build 
 minutes, and later ones reuse its results.
 
 Kubernetes can have any version from v1.35.0 on. By default it is compiled, which needs Go,
-a C compiler and about 20 minutes. With --from upstream, the builder downloads the programs
-and container images that their projects have released.`,
+a C compiler and half an hour on two cores. With --from upstream, the builder downloads the
+programs and container images that their projects have released.`,
 		ValidArgsFunction: completeKindOrFolder,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -73,7 +73,7 @@ and container images that their projects have released.`,
 	f.StringVarP(&options.Output, "file", "f", "", "`FILE` to write (default: named after kind and version)")
 	f.StringVar(&options.Mirror, "mirror", "", "`URL` of a Debian mirror (default: the apt sources of this machine)")
 	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` for intermediate results")
-	f.StringArrayVar(&options.AddOns, "add-on", nil, "`DIRECTORY` of an add-on to include with the built-in ones (repeatable)")
+	f.StringArrayVar(&options.AddOns, "add-on", nil, "`DIRECTORY` of an add-on to include with the built-in ones, or none to leave those out (repeatable)")
 	must(c.MarkFlagDirname("add-on"))
 	f.StringVar(&options.AgentPath, "agent", "", "pleiad `BINARY` of this release to run in nodes (default: the smaller pleiad-agent)")
 	f.BoolVar(&options.Refresh, "refresh", false, "rebuild the Debian system with the current packages, and ask upstream again")
