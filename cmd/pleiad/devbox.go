@@ -18,17 +18,20 @@ func devboxCommand() *cobra.Command {
 	o := devbox.Options{}
 	var address string
 	var keepFirewall bool
+	var workers int
 	up := &cobra.Command{
 		Use:   "up [-- SERVER-FLAG ...]",
 		Short: "Start a complete installation with a cluster",
 		Long: `Start a complete installation on this machine: LXD daemons as hosts, a server, a tenant, a
-project and a running cluster. Existing parts are kept.
+project and a running cluster. The image decides the cluster's type. Existing parts are kept, so
+another image and another name add a cluster to the same installation.
 
 If the machine's firewall drops what it has not allowed, this adds a rule after your own, and prints
 where. Nodes can then reach DNS, the server and other networks.
 
 This needs root privileges. "make devbox" installs the required packages first.`,
 		Example: `  pleiad devbox up --image dist/kubernetes-v1.37.1.tar
+  pleiad devbox up --image dist/postgresql.tar --cluster postgresql
   pleiad devbox up --hosts 2 --cluster '' -- --log-level debug`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if n := cmd.ArgsLenAtDash(); n > 0 || n < 0 && len(args) > 0 {
@@ -46,6 +49,9 @@ This needs root privileges. "make devbox" installs the required packages first.`
 			if cmd.Flags().Changed("keep-firewall") {
 				o.KeepFirewall = &keepFirewall
 			}
+			if cmd.Flags().Changed("workers") {
+				o.Workers = &workers
+			}
 			if o.Image, err = filepath.Abs(o.Image); err != nil {
 				return err
 			}
@@ -53,19 +59,13 @@ This needs root privileges. "make devbox" installs the required packages first.`
 				return err
 			}
 			o.Out = cmd.OutOrStdout()
-			if err := devbox.Up(cmd.Context(), o); err != nil {
-				return err
-			}
-			if o.Cluster != "" {
-				fmt.Fprintf(o.Out, next, o.Exe, dirFlag(o.Dir), o.Cluster)
-			}
-			return nil
+			return devbox.Up(cmd.Context(), o)
 		},
 	}
 	f := up.Flags()
 	f.StringVar(&o.Image, "image", "", "`FILE` of the node image")
 	f.StringVar(&o.Cluster, "cluster", "demo", "`NAME` of the cluster to create; empty for none")
-	f.IntVar(&o.Workers, "workers", 2, "`NUMBER` of workers")
+	f.IntVar(&workers, "workers", devbox.KubernetesWorkers, "`NUMBER` of workers; other types than Kubernetes have their own default")
 	f.StringVar(&o.AddOns, "add-on", "", "`NAMES` of the cluster's add-ons, comma separated, or none (default: the image's default add-ons)")
 	f.IntVar(&o.Hosts, "hosts", 1, "`NUMBER` of LXD daemons to run as hosts")
 	f.IntVar(&o.Port, "port", server.DefaultPort, "`PORT` of the server; the LXD daemons use the next ones")
@@ -103,25 +103,7 @@ This needs root privileges. "make devbox" installs the required packages first.`
 		Use: "devbox", Short: "Run a complete installation on this machine", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.PersistentFlags().StringVar(&o.Dir, "dir", defaultDevbox, "`DIRECTORY` of the installation")
+	c.PersistentFlags().StringVar(&o.Dir, "dir", devbox.DefaultDir, "`DIRECTORY` of the installation")
 	c.AddCommand(up, down, env)
 	return c
 }
-
-const defaultDevbox = "/var/lib/pleiad/devbox"
-
-func dirFlag(dir string) string {
-	if dir == defaultDevbox {
-		return ""
-	}
-	return " --dir " + dir
-}
-
-const next = `
-Try next:
-  eval "$(%[1]s devbox%[2]s env)"
-  pleiad cluster show %[3]s
-  pleiad cluster kubeconfig %[3]s > k && kubectl --kubeconfig k get nodes,pods -A
-  pleiad task list
-  pleiad cluster delete %[3]s
-`

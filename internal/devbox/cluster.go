@@ -3,12 +3,14 @@ package devbox
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os/exec"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -23,6 +25,11 @@ func (o *Options) cluster(ctx context.Context, d *description) error {
 	if err != nil {
 		return err
 	}
+	if c.id != "" && c.clusterType != d.Image.Type {
+		return fmt.Errorf("cluster %s has the type %s, but the image is for %s; pass --cluster %s to add another cluster",
+			o.Cluster, c.clusterType, d.Image.Type, d.Image.TypeName())
+	}
+
 	if c.busy() {
 		monitorErr := o.run(ctx, "task", "monitor", c.task)
 		if c, err = o.findCluster(ctx); err != nil {
@@ -41,13 +48,54 @@ func (o *Options) cluster(ctx context.Context, d *description) error {
 	if err := d.add(ctx, "cluster", c.id == ""); err != nil {
 		return err
 	}
+
+	if d.Image.IsKubernetes() {
+		return o.showKubernetes(ctx)
+	}
+	if err := o.awaitNodes(ctx, o.reportedReady); err != nil {
+		return err
+	}
+
+	return o.run(ctx, "node", "list", o.Cluster)
+}
+
+// reportedReady fails unless the server reports that the cluster's nodes are ready.
+func (o *Options) reportedReady(ctx context.Context) error {
+	var out bytes.Buffer
+	if err := o.quiet(ctx, &out, "cluster", "show", o.Cluster, "-o", "json"); err != nil {
+		return err
+	}
+
+	var c model.Cluster
+	if err := json.Unmarshal(out.Bytes(), &c); err != nil {
+		return fmt.Errorf("pleiad cluster show: %w", err)
+	}
+
+	if ready := model.ConditionOf(c.Conditions, lifecycle.ConditionNodes); ready.Status != "True" {
+		return errors.New(ready.Message)
+	}
+
+	return nil
+}
+
+// showKubernetes waits for the cluster's nodes, and lists them with kubectl.
+func (o *Options) showKubernetes(ctx context.Context) error {
 	kubeconfig := o.path(o.Cluster + ".kubeconfig")
 	if err := o.quiet(ctx, io.Discard, "cluster", "kubeconfig", o.Cluster, "--file", kubeconfig); err != nil {
 		return err
 	}
-	if err := o.nodesReady(ctx, kubeconfig); err != nil {
+
+	ready := func(ctx context.Context) error {
+		wait := o.kubectlCommand(ctx, kubeconfig, "wait", "--for=condition=Ready", "nodes", "--all", "--timeout=30s")
+		if out, err := wait.CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))
+		}
+		return nil
+	}
+	if err := o.awaitNodes(ctx, ready); err != nil {
 		return err
 	}
+
 	o.say("\n$ kubectl get nodes")
 	cmd := o.kubectlCommand(ctx, kubeconfig, "get", "nodes")
 	cmd.Stdout, cmd.Stderr = o.Out, o.Out
@@ -57,6 +105,7 @@ func (o *Options) cluster(ctx context.Context, d *description) error {
 // cluster is the state of the cluster. It has no ID if the cluster does not exist.
 type cluster struct {
 	id, task, endpoint string
+	clusterType        string
 	state              model.ClusterState
 }
 
@@ -71,7 +120,8 @@ func (o *Options) findCluster(ctx context.Context) (cluster, error) {
 	task, _ := found["taskId"].(string)
 	endpoint, _ := found["endpoint"].(string)
 	state, _ := found["state"].(string)
-	return cluster{id, task, endpoint, model.ClusterState(state)}, nil
+	clusterType, _ := found["type"].(string)
+	return cluster{id, task, endpoint, clusterType, model.ClusterState(state)}, nil
 }
 
 // busy reports whether a task is changing the cluster.
@@ -85,22 +135,21 @@ func (c cluster) neverReady() bool {
 	return c.endpoint == "" && (c.state == model.ClusterRecoverableError || c.state == model.ClusterFatalError)
 }
 
-// nodesReady waits until all nodes are Ready. It retries if kubectl fails, as the cluster's
-// API may not be available yet.
-func (o *Options) nodesReady(ctx context.Context, kubeconfig string) error {
+// awaitNodes repeats a check of the nodes until it passes. The cluster's API may not be available yet.
+func (o *Options) awaitNodes(ctx context.Context, ready func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, nodesTimeout)
 	defer cancel()
 	retry := time.NewTicker(time.Second)
 	defer retry.Stop()
 	for {
-		out, err := o.kubectlCommand(ctx, kubeconfig, "wait", "--for=condition=Ready", "nodes", "--all", "--timeout=30s").CombinedOutput()
+		err := ready(ctx)
 		if err == nil {
 			return nil
 		}
 		select {
 		case <-retry.C:
 		case <-ctx.Done():
-			return fmt.Errorf("not all nodes of cluster %s are Ready: %w: %s", o.Cluster, err, bytes.TrimSpace(out))
+			return fmt.Errorf("not all nodes of cluster %s are Ready: %w", o.Cluster, err)
 		}
 	}
 }

@@ -8,8 +8,6 @@ import (
 	"io"
 	"net/netip"
 	"os"
-	"path/filepath"
-	"strings"
 	"text/template"
 
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
@@ -23,38 +21,42 @@ var descriptionParts = template.Must(template.New("").Parse(descriptionText))
 // description is the file devbox.yaml, from which the devbox sets itself up.
 type description struct {
 	*Options
-	Hosts                []hostLogin
-	First, Last          netip.Addr
-	ImageName, ImageFile string
+	Hosts       []hostLogin
+	First, Last netip.Addr
+	Image       nodeImage
 
-	imageSum string
-	parts    []string
+	parts []string
 	// fresh is set until the server has all that clusters need. Later, Up must not undo what the user has changed.
 	fresh bool
 }
 
+// KubernetesWorkers is the default number of workers in a Kubernetes cluster.
+const KubernetesWorkers = 2
+
 type hostLogin struct{ Address, TokenFile string }
 
-func (o *Options) describe(ctx context.Context, daemons []*lxdhost.Daemon) (*description, error) {
+func (o *Options) describe(ctx context.Context, daemons []*lxdhost.Daemon, image nodeImage) (*description, error) {
 	images, err := o.list(ctx, "image", "list")
 	if err != nil {
 		return nil, err
 	}
-	d := &description{Options: o, parts: []string{"set", "base"}, fresh: len(images) == 0}
+	d := &description{Options: o, Image: image, parts: []string{"set", "base"}, fresh: len(images) == 0}
 	d.First, d.Last, _, _ = lxdhost.Config{Address: o.Address}.Ranges()
-	if d.ImageFile, err = filepath.Abs(o.Image); err != nil {
-		return nil, err
-	}
-	if d.imageSum, err = fileSum(o.Image); err != nil {
-		return nil, err
-	}
-	d.ImageName = strings.TrimSuffix(filepath.Base(o.Image), filepath.Ext(o.Image)) + "-" + d.imageSum[:8]
 	for i, daemon := range daemons {
 		if err := d.addHost(ctx, i, daemon); err != nil {
 			return nil, err
 		}
 	}
 	return d, nil
+}
+
+// WorkerCount returns the number of workers, or nil if the cluster's type decides.
+func (d *description) WorkerCount() *int {
+	if d.Workers == nil && d.Image.IsKubernetes() {
+		return new(KubernetesWorkers)
+	}
+
+	return d.Workers
 }
 
 // addHost lets the server connect to the first host over its socket, and to the others as if they were remote.

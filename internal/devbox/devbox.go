@@ -50,16 +50,20 @@ type Options struct {
 	Port int
 	// ServerFlags are additional flags for the server.
 	ServerFlags []string
-	// Image is the path of the node image.
+	// Image is the path of the node image, which decides the type of the cluster.
 	Image string
 	// Cluster is the name of the cluster to create, or empty for none.
 	Cluster string
-	Workers int
+	// Workers is nil for the default of the cluster's type.
+	Workers *int
 	// AddOns is the cluster's --add-on flag. If it is empty, the cluster has the default add-ons.
 	AddOns string
 	// Out receives the progress.
 	Out io.Writer
 }
+
+// DefaultDir is the directory of a devbox, unless the user chooses another.
+const DefaultDir = "/var/lib/pleiad/devbox"
 
 // poolSize is the size limit of each host's storage pool in bytes. The file that backs the
 // pool is sparse, and nodes share most of their blocks with their image.
@@ -135,11 +139,17 @@ func Up(ctx context.Context, o Options) error {
 		return err
 	}
 	o.checkBridge(ctx)
-	if err := o.setUp(ctx, st, daemons); err != nil {
+	image, err := readImage(o.Image)
+	if err != nil {
 		return err
 	}
+	if err := o.setUp(ctx, st, daemons, image); err != nil {
+		return err
+	}
+
 	o.say("\ndevbox is up (%.0f s)", time.Since(start).Seconds())
-	o.showPage(st)
+	o.showNext(st, image)
+
 	return nil
 }
 
@@ -244,7 +254,7 @@ func Down(ctx context.Context, dir string, out io.Writer) error {
 	return os.RemoveAll(dir)
 }
 
-// Env returns shell commands that make pleiad and kubectl use the devbox.
+// Env returns shell commands that make pleiad and the clusters' clients use the devbox.
 func Env(dir, exe string) (string, error) {
 	if _, err := readState(dir); err != nil {
 		return "", fmt.Errorf("no devbox found in %s: %w", dir, err)

@@ -12,7 +12,7 @@ func TestRoomAndPath(t *testing.T) {
 	s.Cluster = ""
 	overcommit := func(want float64) {
 		t.Helper()
-		if err := s.setUp(t.Context(), s.st, nil); err != nil {
+		if err := s.tryUp(); err != nil {
 			t.Fatal(err)
 		}
 		if all, err := s.list(t.Context(), "deployment", "list"); err != nil || all[0]["cpuOvercommit"] != want {

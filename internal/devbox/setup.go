@@ -5,22 +5,21 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // setUp runs the commands that an operator and a tenant would run. It skips what exists.
-func (o *Options) setUp(ctx context.Context, st state, daemons []*lxdhost.Daemon) error {
+func (o *Options) setUp(ctx context.Context, st state, daemons []*lxdhost.Daemon, image nodeImage) error {
 	if err := o.login(ctx, st); err != nil {
 		return err
 	}
@@ -29,7 +28,7 @@ func (o *Options) setUp(ctx context.Context, st state, daemons []*lxdhost.Daemon
 			return err
 		}
 	}
-	d, err := o.describe(ctx, daemons)
+	d, err := o.describe(ctx, daemons, image)
 	if err != nil {
 		return err
 	}
@@ -68,7 +67,7 @@ func (o *Options) login(ctx context.Context, st state) error {
 
 // operator applies everything but the cluster, which must wait until the image is on the disk.
 func (o *Options) operator(ctx context.Context, d *description) error {
-	id, err := o.enabledImage(ctx, d.imageSum)
+	id, err := o.enabledImage(ctx, d.Image)
 	if err != nil {
 		return err
 	}
@@ -76,17 +75,18 @@ func (o *Options) operator(ctx context.Context, d *description) error {
 		return err
 	}
 	if id == "" {
-		if id, err = o.enabledImage(ctx, d.imageSum); err != nil || id == "" {
+		if id, err = o.enabledImage(ctx, d.Image); err != nil || id == "" {
 			return cmp.Or(err, fmt.Errorf("%s has changed during its upload", o.Image))
 		}
-		if err := errors.Join(o.deleteOldImages(ctx, id), o.flushDisk(ctx)); err != nil {
+		if err := o.deleteOldImages(ctx, d.Image, id); err != nil {
+			return err
+		}
+		if err := o.flushDisk(ctx); err != nil {
 			return err
 		}
 	}
-	if err := o.kubectl(ctx, id); err != nil {
-		return err
-	}
-	return linkProgram(o.Exe, o.path("bin"))
+
+	return clients{o}.install(ctx, d.Image, id)
 }
 
 // flushTimeout limits the wait for a disk that other programs keep busy.
@@ -114,8 +114,8 @@ func (o *Options) flushDisk(ctx context.Context) error {
 	return nil
 }
 
-// enabledImage returns the id of the image of new Kubernetes clusters if it has a checksum, or else "".
-func (o *Options) enabledImage(ctx context.Context, sum string) (string, error) {
+// enabledImage returns the id of an image if new clusters of its type get it, or else "".
+func (o *Options) enabledImage(ctx context.Context, image nodeImage) (string, error) {
 	images, err := o.list(ctx, "image", "list")
 	if err != nil {
 		return "", err
@@ -125,7 +125,8 @@ func (o *Options) enabledImage(ctx context.Context, sum string) (string, error) 
 		configurations, _ := d["clusterConfigurations"].([]any)
 		for _, c := range configurations {
 			m, _ := c.(map[string]any)
-			if id := fmt.Sprint(m["imageId"]); m["type"] == "KUBERNETES" && images.find("id", id)["sha256"] == sum {
+			id := fmt.Sprint(m["imageId"])
+			if m["type"] == image.Type && images.find("id", id)["sha256"] == image.sum {
 				return id, nil
 			}
 		}
@@ -133,51 +134,31 @@ func (o *Options) enabledImage(ctx context.Context, sum string) (string, error) 
 	return "", err
 }
 
-// deleteOldImages deletes the images of earlier builds. The server refuses to delete an image
-// that a cluster uses; the next Up tries again.
-func (o *Options) deleteOldImages(ctx context.Context, imageID string) error {
-	images, err := o.list(ctx, "image", "list")
-	if err != nil {
+// deleteOldImages deletes the images that the devbox has uploaded for earlier builds of a type. The
+// server refuses to delete an image that a cluster uses; the next build tries again.
+func (o *Options) deleteOldImages(ctx context.Context, current nodeImage, currentID string) error {
+	var out bytes.Buffer
+	if err := o.quiet(ctx, &out, "image", "list", "-o", "json"); err != nil {
 		return err
 	}
+
+	var images []model.Image
+	if err := json.Unmarshal(out.Bytes(), &images); err != nil {
+		return fmt.Errorf("pleiad image list: %w", err)
+	}
+
 	for _, img := range images {
-		if id := fmt.Sprint(img["id"]); id != imageID {
-			if err := o.quiet(ctx, io.Discard, "-n", "image", "delete", id); err != nil {
-				o.say("kept an older image: %v", err)
-			}
+		sameType := img.Node != nil && img.Node.ClusterType == current.Type
+		if !sameType || !imageName.MatchString(img.Name) || img.ID == currentID {
+			continue
+		}
+
+		if err := o.quiet(ctx, io.Discard, "-n", "image", "delete", img.ID); err != nil {
+			o.say("kept an older image: %v", err)
 		}
 	}
+
 	return nil
-}
-
-// kubectl extracts kubectl from the node image, so that it has the cluster's version and
-// needs no download.
-func (o *Options) kubectl(ctx context.Context, imageID string) error {
-	marker := o.path("bin", imageID)
-	if _, err := os.Stat(marker); err == nil {
-		return nil
-	}
-	if err := os.RemoveAll(o.path("bin")); err != nil {
-		return err
-	}
-	squashfs := o.path("server", "images", imageID, "lxd", "rootfs.squashfs")
-	out, err := exec.CommandContext(ctx, "unsquashfs", "-n", "-d", o.path("bin"), squashfs, "usr/bin/kubectl").CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("extract kubectl from the image: %w: %s", err, bytes.TrimSpace(out))
-	}
-	if err := os.Rename(o.path("bin", "usr", "bin", "kubectl"), o.path("bin", "kubectl")); err != nil {
-		return err
-	}
-	return os.WriteFile(marker, nil, 0o600)
-}
-
-// linkProgram lets kubectl find the program under the name that kubeconfigs use.
-func linkProgram(exe, dir string) error {
-	link := filepath.Join(dir, "pleiad")
-	if err := os.RemoveAll(link); err != nil {
-		return err
-	}
-	return os.Symlink(exe, link)
 }
 
 // environment returns the variables for pleiad and kubectl. They ignore the servers that the user

@@ -121,8 +121,8 @@ func newSite(t *testing.T) *site {
 	t.Setenv("PLEIAD_TARGET", "https://user.example") // the user's settings, which the devbox must ignore
 	t.Setenv("PLEIAD_TOKEN", "of the user")
 	s := &site{t: t, out: &transcript{}}
-	s.Options = &Options{Dir: t.TempDir(), Exe: exe, Bridge: "vmnet", Address: DefaultAddress, Cluster: "demo", Workers: 1, Out: s.out}
-	s.Image = nodeImage(t)
+	s.Options = &Options{Dir: t.TempDir(), Exe: exe, Bridge: "vmnet", Address: DefaultAddress, Cluster: "demo", Workers: new(1), Out: s.out}
+	s.Image = kubernetesImage(t)
 	fleet := sim.New()
 	fleet.AddHost("host", sim.DefaultFacts(64, 64<<30, 1<<40))
 	fleet.Hook = func(ctx context.Context, c sim.Call, m sim.Moment) error {
@@ -185,9 +185,9 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
-// nodeImage builds a node image with a kubectl that logs its arguments. Its first "wait" fails,
+// kubernetesImage builds a node image with a kubectl that logs its arguments. Its first "wait" fails,
 // as if the cluster's API was not available yet.
-func nodeImage(t *testing.T) string {
+func kubernetesImage(t *testing.T) string {
 	t.Helper()
 	const kubectl = `#!/bin/sh
 echo "$*" >>"$0.log"
@@ -230,10 +230,19 @@ func (s *site) waitTask(task *types.Task, err error) {
 	}
 }
 
+func (s *site) tryUp() error {
+	image, err := readImage(s.Image)
+	if err != nil {
+		return err
+	}
+
+	return s.setUp(s.t.Context(), s.st, nil, image)
+}
+
 // up runs the part of Up that follows the start of the server, and checks the cluster.
 func (s *site) up() {
 	s.t.Helper()
-	if err := s.setUp(s.t.Context(), s.st, nil); err != nil {
+	if err := s.tryUp(); err != nil {
 		s.t.Fatalf("set up: %v", err)
 	}
 	if c := s.demoCluster(); c.State != types.ClusterReady {

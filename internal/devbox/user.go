@@ -4,9 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/cli/workstation"
 )
 
 // userName is the tenant's user. She contributes to the project, and has no other role.
@@ -39,12 +42,30 @@ func (o *Options) user(ctx context.Context, a account) error {
 	return nil
 }
 
-// showPage says how to sign in. It prints no passwords, because the output often ends up in logs.
-func (o *Options) showPage(st state) {
+// showNext says how to sign in, and gives one line that uses the cluster from any shell. It prints
+// no passwords, because the output often ends up in logs.
+func (o *Options) showNext(st state, image nodeImage) {
 	o.say("\nThe web page is at %s (your browser will warn about the devbox's own CA).", st.URL)
 	for _, a := range accounts {
 		o.say("  Sign in as %s (%s) with the password in %s", a.name, a.role, o.path(a.name, "password"))
 	}
+
+	if o.Cluster == "" {
+		return
+	}
+
+	devbox := workstation.Quote(o.Exe) + " devbox"
+	if o.Dir != DefaultDir {
+		devbox += " --dir " + workstation.Quote(o.Dir)
+	}
+
+	use := "pleiad cluster show " + o.Cluster
+	if image.example != "" {
+		use = fmt.Sprintf(`eval "$(pleiad cluster env %s)" && %s`, o.Cluster, image.example)
+	}
+
+	o.say("\nUse the cluster %s:", o.Cluster)
+	o.say(`  eval "$(%s env)" && %s`, devbox, use)
 }
 
 // showUser logs the user in and shows what she may do, and then what the administrator sees
