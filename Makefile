@@ -12,6 +12,12 @@ endif
 # so that they share Go's build cache. None of them needs debug information.
 export CGO_ENABLED := 0
 export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
+# These generated packages are the largest, and compile in half the time without inlining.
+GENERATED := github.com/aws/aws-sdk-go-v2/service/ec2 github.com/vmware/govmomi/vim25/types
+GOFLAGS += $(GENERATED:%='-gcflags=%=-dwarf=false -l')
+
+# One release of Go builds everything, whichever one the machine has.
+export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 
 LDFLAGS := -s -w -X github.com/pleiad/pleiad/internal/version.revision=$(shell hack/revision)
 
@@ -20,6 +26,8 @@ export PLEIAD_SERVER_CONFIG := /dev/null
 
 KUBERNETES := v1.37.1
 IMAGE := dist/kubernetes-$(KUBERNETES).tar
+# The same image without add-ons, which saves `make test` a third of the compiling.
+CORE_IMAGE := dist/kubernetes-$(KUBERNETES)-core.tar
 # The same image with disks for VMs. It is four times as large, so LXD's tests do not use it.
 MACHINE_IMAGE := dist/kubernetes-$(KUBERNETES)-all.tar
 SWARM := v26.1.5
@@ -30,10 +38,9 @@ CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/pleiad/nodeimage
 
 .PHONY: help
 help: ## list the targets
-	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*##/\t/' | expand -t 24
+	@grep -hE '^[a-z0-9-]+:.*##' Makefile test/slow.mk | sed -E 's/:.*##/\t/' | expand -t 24
 
-# RUN selects Go tests by name in every target, and PACKAGES selects the packages of unit and conformance.
-RUN ?=
+# RUN and SKIP select Go tests by name in every target, and PACKAGES selects the packages of unit and conformance.
 PACKAGES ?= ./...
 list = $(shell PATH='$(PATH)' go list -find $(1))
 # $(call on,COMMAND,IMPORT PATHS) runs the command on those that PACKAGES selects, if there are any.
@@ -60,23 +67,23 @@ web: $(WEB_PACKAGES) ## check the types of the web page, and build it into web/d
 
 .PHONY: build
 build: go ## build the program: bin/pleiad
-	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/pleiad ./cmd/pleiad
+	@hack/build bin/pleiad ./cmd/pleiad -ldflags "$(LDFLAGS)"
 
 .PHONY: provider
 provider: go ## build the provider for Terraform and OpenTofu: bin/terraform-provider-pleiad
 	GOGC=400 go -C provider build -ldflags "$(LDFLAGS)" -o ../bin/terraform-provider-pleiad .
-
-.PHONY: portable
-portable: ## compile the command line for macOS and Windows
-	@hack/install go
-	GOGC=400 GOOS=darwin GOARCH=arm64 go build -ldflags "$(LDFLAGS)" -o bin/darwin/ ./cmd/pleiad
-	GOGC=400 GOOS=windows GOARCH=amd64 go build -ldflags "$(LDFLAGS)" -o bin/windows/ ./cmd/pleiad
 
 .PHONY: image
 image: build ## build the Kubernetes node image
 	@hack/install image
 	@mkdir -p $(dir $(IMAGE))
 	bin/pleiad image build kubernetes --version $(KUBERNETES) --file $(IMAGE) --cache-dir $(CACHE)
+
+.PHONY: core-image
+core-image: build ## build the Kubernetes node image without add-ons
+	@hack/install image
+	@mkdir -p $(dir $(CORE_IMAGE))
+	bin/pleiad image build kubernetes --version $(KUBERNETES) --add-on none --file $(CORE_IMAGE) --cache-dir $(CACHE)
 
 .PHONY: machine-image
 machine-image: build ## build the Kubernetes node image for LXD, KVM and vSphere
@@ -116,15 +123,17 @@ kind-images: build ## build dist/NAME.tar for each folder in KINDS
 	  bin/pleiad image build "$$folder" --file "$(KIND_IMAGES)/$${folder##*/}.tar" --cache-dir $(CACHE) $(IMAGE_FLAGS); \
 	done
 
-SCENARIO_KINDS := kinds/nomad kinds/postgresql kinds/valkey
+# $(call kind_images,FOLDERS) builds their images in a recipe.
+kind_images = $(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(1)'
 
 .PHONY: images
-images: machine-image image swarm-image ## build the node images that test needs
-	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(SCENARIO_KINDS)'
+images: build ## build the node images that test needs
+	@hack/install image
+	+@$(EACH) --jobs=2 --output-sync=target --old-file=build core-image kind-images KINDS=kinds/postgresql
 
 .PHONY: release
-release: $(WEB_PACKAGES) ## build the archives and packages of a release into dist/
-	@hack/install go
+release: $(WEB_PACKAGES) ## build the archives and packages of a release into dist/, and sign them with SIGNING_KEY
+	@hack/install go signing
 	$(NPM) run check
 	hack/release
 
@@ -144,22 +153,29 @@ docs: ## rewrite the generated pages of the manual, and the types of the Go clie
 	$(TEST) ./cmd/pleiad ./test/manual -run Reference -update
 	$(TEST) ./internal/cli -run PhotonCommands -update
 	$(TEST) ./internal/api/compat -run Compat -update
+	hack/schedule page
 
-.PHONY: devbox
-devbox: image ## start Pleiad and a cluster on this machine
-	@hack/install run
-	bin/pleiad devbox up --image $(IMAGE) $(DEVBOX_FLAGS)
+.PHONY: devbox devbox-builder devbox-packages devbox-image
+devbox: ## start Pleiad and a cluster of KIND (kubernetes) on this machine
+	@hack/devbox $(KUBERNETES)
+devbox-builder:
+	@hack/build bin/pleiad-builder ./cmd/pleiad-builder -ldflags "$(LDFLAGS)"
+devbox-packages:
+	@hack/install image run
+# Through a pipe, the builder writes lines, which mix with those of the compiler. cat must outlast its clean-up.
+devbox-image:
+	@mkdir -p dist
+	@bin/pleiad-builder image build $(DEVBOX_IMAGE) --cache-dir $(CACHE) 2>&1 | (trap '' INT && cat)
 
 .PHONY: devbox-down
 devbox-down: ## remove the devbox
 	bin/pleiad devbox down
 
 # The parts of `make test`, each with its budget in seconds on two cores with warm caches. Together
-# they have 25 minutes. A part with "&" uses the CPU while the next ones wait. lint must end before
-# web-test, which rebuilds the page that lint verifies.
-QUICK_TESTS := packages:5 build:10 'images&' portable:10 unit:300 conformance-quick:150 images:5 'lint&' soak-short:20 \
-  faults-quick:60 kvm-short:50 ova-short:10 lint:20 web-test:150 'artifacts-test&' e2e-quick:700 artifacts-test:10
-SLOW_TESTS := race conformance faults slow-scenarios e2e test-providers test-kinds test-kind-try test-essentials test-reports test-partitions test-lost-quorum test-kinds-kvm test-databases test-recovery test-incus test-install test-upgrade test-upstream test-server-upgrade test-template test-machines test-terraform test-kind-image test-kvm test-ironic test-openstack test-ec2 fuzz conformance-kubernetes soak
+# they have 25 minutes. A part with "&" uses the CPU while the next ones wait. lint must start after
+# web-quick, which rebuilds the page that lint verifies.
+QUICK_TESTS := packages:5 build:15 'images&' unit:600 web-quick:120 images:60 'lint&' e2e-quick:600 lint:100
+SLOW_TESTS := $(shell sed -n 's/^  - target: //p' test/targets.yaml)
 
 .PHONY: check
 check: go ## test what has changed since the last check that passed, or since the commit BASE
@@ -170,13 +186,20 @@ test: ## run all quick tests, and list the time of each part and all failures
 	@hack/timed $(QUICK_TESTS)
 
 .PHONY: test-all
-test-all: export SOAK ?= 10m
 test-all: ## run test and every slow target, which takes hours and leaves a devbox
 	@hack/timed $(QUICK_TESTS) $(SLOW_TESTS)
 
+.PHONY: test-stale
+test-stale: go ## run the slow tests that are due, for MINUTES (30)
+	@hack/schedule run-stale "$${MINUTES:-30}"
+
+.PHONY: stale
+stale: go ## list the slow tests that are due
+	@hack/schedule stale
+
 .PHONY: packages
-packages: ## install all Debian packages that building and testing need
-	@hack/install go web lint browser test release run lxd incus image disk kvm tofu
+packages: ## install the programs that test needs
+	@hack/install go web lint browser test run lxd image
 
 .PHONY: lint lint-page lint-form lint-code
 lint: go $(WEB_PACKAGES) ## run the linters, and verify the modules and the built page
@@ -192,7 +215,9 @@ lint-code:
 
 # lint has already run vet, and GOGC trades memory for CPU time. Without the GORACE option,
 # each program would sleep for a second before it exits.
-TEST := GOGC=400 go test -vet=off $(if $(RUN),-run '$(RUN)')
+# The schedule reads the verbose output of a PART, to see what it has skipped.
+SELECT = $(if $(RUN),-run '$(RUN)') $(if $(SKIP),-skip '$(SKIP)')
+TEST := GOGC=400 go test -vet=off $(SELECT) $(if $(PART),-v)
 RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race
 
 # These packages are tested against LXD, libvirt, etcd clusters, loop devices and nftables.
@@ -211,6 +236,10 @@ CONTROL := ./internal/control
 SIMULATED := ./internal/hypervisor/ec2 ./internal/hypervisor/vsphere ./internal/devbox
 LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|OpenRepeatsEach.*|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
 
+# Other tests cover these: the suite also uses HTTPS on Incus, the store's suite also runs on three etcd
+# members, and unit has the large stores.
+REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|$(LARGE_STORES)
+
 # These take several times as long with the race detector, and other tests run the same server with it.
 # unit runs them without it, and race with it.
 HEAVY := ./cmd/pleiad ./internal/cli ./internal/api ./internal/api/compat ./internal/imagefile ./internal/manual \
@@ -219,7 +248,7 @@ HEAVY := ./cmd/pleiad ./internal/cli ./internal/api ./internal/api/compat ./inte
 PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon ./test/files ./test/uplink
 RACED = $(filter-out $(call list,$(PLAIN) $(HEAVY) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
 # These tests read the repository through other programs, which Go's test cache does not see.
-UNCACHED := ./test/house ./test/manual ./test/released
+UNCACHED := ./test/house ./test/manual ./test/released ./test/schedule
 
 .PHONY: unit unit-plain unit-race unit-uncached unit-stores
 unit: go ## run the unit tests
@@ -233,11 +262,7 @@ unit-uncached:
 	@$(call on,$(TEST) -count=1 -parallel 8,$(call list,$(UNCACHED)))
 unit-stores:
 	@$(call on,$(TEST) -run '$(or $(RUN),Release|$(LARGE_STORES))',$(call list,./internal/store))
-
-.PHONY: race
-race: go ## run the heavy unit tests with the race detector
-	@hack/install test image
-	@$(call on,$(RACE) -timeout 20m,$(call list,$(HEAVY)))
+	@$(call on,$(RACE) -skip '$(REPEATED)',$(call list,./internal/store))
 
 .PHONY: unit-repeat
 unit-repeat: ## run the unit tests ROUNDS times (10) with 1 thread and with 8, to find those that fail by chance
@@ -260,10 +285,10 @@ webserver: web
 	@hack/install go
 	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/webserver ./test/webserver
 
-.PHONY: web-test
-web-test: webserver ## test the web page in Chromium
+.PHONY: web-quick
+web-quick: webserver ## check the page's types, and run its main scenarios in Chromium
 	@hack/install browser
-	$(NPM) test
+	$(NPM) test '^(a contributor creates, |a user signs in with|the setup link|the browser runs no|an owner backs up|a viewer is)'
 
 .PHONY: web-dev
 web-dev: webserver ## serve the web page with sample data, and rebuild it after every change
@@ -279,266 +304,55 @@ screenshots: webserver ## take screenshots of all web pages, and update those in
 	@hack/install browser
 	$(NPM) run screenshots
 
-# Other tests cover these: the suite also uses HTTPS on Incus, the store's suite also runs on three etcd
-# members, and unit has the large stores.
-REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|$(LARGE_STORES)
+E2E_IMAGE = $(IMAGE)
+E2E = PLEIAD_DEVBOX_DAEMON=lxd PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(E2E_IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
+  go test -vet=off $(SELECT) -count=1 -parallel 3 -timeout 2h -v ./test/e2e
 
-# These tests mostly wait, so four can share two cores. Go's test cache does not see the daemons:
-# after an upgrade of one, run conformance.
-.PHONY: conformance-quick
-conformance-quick: go ## like conformance, without the repeated cases
-	@hack/install test run lxd incus image kvm
-	@$(call on,$(RACE) -p 4 -timeout 20m -skip '$(REPEATED)',$(filter-out $(call list,$(SIMULATED)),$(call list,$(CONFORMANCE))))
-
-.PHONY: conformance
-conformance: go ## test the store and the drivers against real etcd, LXD and libvirt daemons
-	@hack/install test run lxd incus image kvm
-	@$(call on,$(RACE) -count=1 -timeout 20m,$(call list,$(CONFORMANCE)))
-
-.PHONY: soak-short
-soak-short: ## inject a few rounds of random faults, with the race detector
-	@hack/install go test
-	$(RACE) -count=1 -run '^TestSoak$$' $(CONTROL)
-
-.PHONY: faults-quick
-faults-quick: ## inject two faults into a three-server installation
-	@hack/install go test
-	$(RACE) -count=1 -timeout 20m -v ./test/faults -quick
-
-.PHONY: faults
-faults: ## kill controllers at every step, and each part of a three-server installation
-	@hack/install go test
-	$(RACE) -count=1 -parallel 4 -timeout 20m $(CONTROL)
-	$(RACE) -count=1 -timeout 20m -v ./test/faults/...
-
-E2E = PLEIAD_DEVBOX_DAEMON=lxd PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) PLEIAD_SWARM_IMAGE=$(CURDIR)/$(SWARM_IMAGE) \
-  go test -vet=off $(if $(RUN),-run '$(RUN)') -count=1 -parallel 3 -timeout 2h -v ./test/e2e
-
-e2e-quick scenario e2e ova-short: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
-
-.PHONY: ova-short
-ova-short: machine-image ## import the appliance into a simulated vSphere
-	@hack/install test
-	$(TEST) -count=1 -short ./test/ova
+# These scenarios need neither add-ons nor another kind than PostgreSQL. The others are parts of slow-scenarios.
+QUICK_SCENARIOS := installation vms features postgresql
 
 .PHONY: e2e-quick
-e2e-quick: images ## run the scenarios on real clusters, except the slow ones
+e2e-quick: E2E_IMAGE = $(CORE_IMAGE)
+e2e-quick: images ## run the quick scenarios on real clusters
 	@hack/install run lxd test
-	$(E2E) -quick -skip-scenarios '$(SLOW_SCENARIOS)'
-
-# These do not fit the budget of e2e-quick. hack/check runs each when its code changes.
-SLOW_SCENARIOS := company-network company-services containers lifecycle moves nodes own-network pool-subnet settings shared-etcd spares vsphere
-
-.PHONY: slow-scenarios
-slow-scenarios: ## run the scenarios that e2e-quick leaves out
-	$(MAKE) --no-print-directory scenario NAME='$(SLOW_SCENARIOS)'
+	$(E2E) -quick -run TestScenarios -scenarios '$(QUICK_SCENARIOS)'
 
 .PHONY: scenario
-scenario: image swarm-image $(if $(filter vsphere,$(NAME)),machine-image) ## run the scenarios in NAME on real clusters
+SLOW_NAMES = $(filter-out $(QUICK_SCENARIOS),$(NAME))
+scenario: E2E_IMAGE = $(if $(SLOW_NAMES),$(IMAGE),$(CORE_IMAGE))
+scenario: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+scenario: $(if $(SLOW_NAMES),image swarm-image,core-image) $(if $(filter vsphere,$(NAME)),machine-image) ## run the scenarios in NAME on real clusters
 	@hack/install run lxd test $(if $(filter containers,$(NAME)),compose)
-	$(if $(NAMED_KINDS),$(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(NAMED_KINDS)')
+	$(if $(NAMED_KINDS),$(call kind_images,$(NAMED_KINDS)))
 	$(E2E) -quick -run TestScenarios -scenarios '$(or $(NAME),$(error set NAME, such as lifecycle; see docs/develop/testing.md))'
-NAMED_KINDS = $(filter $(addprefix kinds/,$(NAME) $(if $(filter spares,$(NAME)),nomad postgresql) $(if $(filter company-services,$(NAME)),nomad) $(if $(filter containers,$(NAME)),valkey)),$(SCENARIO_KINDS))
-
-.PHONY: e2e
-e2e: images ## test real clusters in long and repeated cases
-	@hack/install run lxd test
-	$(E2E)
-
-kvm-short test-devices test-ec2 test-ironic test-kvm test-openstack: export PLEIAD = $(CURDIR)/bin/pleiad
-kvm-short test-ec2 test-ironic test-kvm test-openstack: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
-
-.PHONY: kvm-short
-kvm-short: machine-image ## boot the node image on libvirt until its agent registers
-	@hack/install run lxd test kvm
-	$(TEST) -count=1 -timeout 20m -v -run TestNodeRegisters ./test/kvm
-
-.PHONY: test-devices
-test-devices: build ## pass emulated PCI devices through libvirt, on a host that is an emulated VM
-	@hack/install run test kvm
-	$(TEST) -count=1 -timeout 1h -v -run TestDevices ./test/kvm
-
-.PHONY: test-ec2
-test-ec2 test-kvm: export PLEIAD_SWARM_IMAGE = $(CURDIR)/$(SWARM_MACHINE_IMAGE)
-test-ec2: machine-image swarm-machine-image ## test the driver against moto, an imitation of EC2, with real nodes behind it
-	@hack/install run lxd test kvm ec2
-	$(TEST) -count=1 -timeout 1h -v ./test/ec2
-
-.PHONY: test-ironic
-test-ironic: machine-image ## test the driver against a real Ironic, and deploy a node to an emulated machine
-	@hack/install run test kvm ironic
-	$(TEST) -count=1 -timeout 2h -v ./test/ironic
-
-# The test takes files from these packages. Installing them would set up the system's own services.
-.PHONY: test-openstack
-test-openstack: export PLEIAD_OPENSTACK_PACKAGES = $(CURDIR)/dist/openstack
-test-openstack: machine-image ## test the driver against real services of OpenStack, and boot a node from its config drive
-	@hack/install run test kvm openstack
-	rm -rf dist/openstack && mkdir dist/openstack && cd dist/openstack && apt-get -qq download cinder-common glance-common neutron-common nova-common
-	$(TEST) -count=1 -timeout 1h -v ./test/openstack
-
-.PHONY: test-kvm
-test-kvm: machine-image swarm-machine-image ## test real VMs, a cluster and containers on libvirt
-	@hack/install run lxd test kvm lxd-vm storage-servers
-	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
-	$(E2E) -quick -machines -run '$(or $(RUN),TestWorkerInVM)'
-
-# make builds the release, because a build in the background of make test can outlast a test's deadline.
-.PHONY: release-test
-release-test: build ## check the contents of the packages
-	@hack/install release tofu
-	rm -rf bin/release
-	DIST=bin/release PROGRAM=bin/pleiad PLATFORMS=linux/$$(go env GOARCH) hack/release
-	PLEIAD_RELEASE=$(CURDIR)/bin/release $(TEST) -count=1 -run TestRelease ./test/install
-
-provider-test test-terraform: export PLEIAD_PROVIDER = $(CURDIR)/bin/terraform-provider-pleiad
-
-.PHONY: provider-test
-provider-test: provider ## test the provider with OpenTofu, against a server with simulated hosts
-	@hack/install tofu
-	cd provider && $(TEST)
-	$(TEST) -count=1 -timeout 20m ./test/terraform
-
-# hack/timed runs one part in the background at a time.
-.PHONY: artifacts-test
-artifacts-test:
-	+@$(EACH) release-test provider-test
-
-.PHONY: test-terraform
-test-terraform: provider image ## apply the Terraform example to an empty installation with real hosts
-	@hack/install run lxd test tofu tofu-providers
-	$(MAKE) --no-print-directory --old-file=build kind-images KINDS=kinds/postgresql
-	$(E2E) -run TestTerraformExample
-
-.PHONY: test-install
-test-install: image $(WEB_PACKAGES) ## build clusters from the package on Debian 13, and from go install
-	@hack/install run lxd test release browser install-test
-	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 60m -v -run TestInstall ./test/install
-
-.PHONY: test-incus
-test-incus: image ## test the driver and a real cluster on Incus
-	@hack/install run incus test
-	PLEIAD_DEVBOX_DAEMON=incus $(TEST) -count=1 -run 'TestOnTheHost|TestConnectAndTrust' ./internal/hypervisor/lxd
-	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 20m -v ./test/incus
-
-.PHONY: test-providers
-test-providers: ## sign in at a real Samba domain controller, and at the Dex in PLEIAD_DEX or on the PATH
-	@hack/install go test samba
-	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' $(CONTROL)
-
-.PHONY: test-kinds
-test-kinds: image swarm-image kind-images ## take a cluster of each folder in KINDS through its life
-	@hack/install run lxd test
-	$(E2E) -run '$(or $(RUN),TestKinds)' -kinds '$(abspath $(KINDS))'
+NAMED_KINDS = $(filter $(addprefix kinds/,$(NAME) $(if $(filter spares,$(NAME)),nomad postgresql) $(if $(filter company-services,$(NAME)),nomad) $(if $(filter containers,$(NAME)),valkey)),kinds/nomad kinds/postgresql kinds/valkey)
 
 .PHONY: kind-life
 kind-life: ## like test-kinds, without the minutes in which certificates expire
 	$(MAKE) --no-print-directory test-kinds RUN='TestKinds\b'
-
-.PHONY: test-kind-try
-test-kind-try: ## mend a kind with "kind try", and take the examples of "kind init" through their lives
-	$(MAKE) --no-print-directory test-kinds KINDS='$(wildcard internal/cli/examplekinds/*)' RUN='$(or $(RUN),TestKindTry|TestKinds\b)'
-
-.PHONY: test-partitions
-test-partitions: ## cut a minority of the voters off from a cluster of each folder in KINDS
-	$(MAKE) --no-print-directory test-kinds RUN=TestPartitions
-
-.PHONY: test-lost-quorum
-test-lost-quorum: ## recover Kubernetes and each folder in KINDS from a survivor and from a backup
-	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestLostQuorum)'
-
-.PHONY: test-kinds-kvm
-test-kinds-kvm: image ## run each folder in KINDS in emulated virtual machines
-	@hack/install run lxd test disk kvm
-	$(MAKE) --no-print-directory --old-file=build kind-images KIND_IMAGES=dist/kvm IMAGE_FLAGS='--format lxd,qcow2 $(IMAGE_FLAGS)'
-	$(E2E) -run '$(or $(RUN),TestKindsInVMs)' -machines -kinds '$(abspath $(KINDS))' -kind-images $(CURDIR)/dist/kvm
-
-.PHONY: test-essentials
-test-essentials: image ## delete what Pleiad relies on in real clusters
-	@hack/install run lxd test
-	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='kinds/nomad kinds/postgresql'
-	$(E2E) -run '$(or $(RUN),TestEssentials)' -essentials
-
-.PHONY: test-reports
-test-reports: image ## replay public bug reports on real Kubernetes, Nomad and Swarm clusters
-	@hack/install run lxd test
-	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='kinds/nomad kinds/swarm'
-	$(E2E) -run '$(or $(RUN),TestReports)' -reports
-
-.PHONY: test-databases
-test-databases: image ## fill, damage and cut off real PostgreSQL and Valkey clusters
-	@hack/install run lxd test
-	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='kinds/postgresql kinds/valkey'
-	$(E2E) -run '$(or $(RUN),TestDatabases)' -databases
-
-.PHONY: test-recovery
-test-recovery: ## restore a real PostgreSQL to points in time, and from an S3 server after Pleiad is lost
-	$(MAKE) --no-print-directory test-databases RUN='$(or $(RUN),TestRecovery)'
-
-.PHONY: test-mesos
-test-mesos: ## like test-kinds for Mesos, with the Debian package MESOS
-	$(MAKE) test-kinds KINDS=kinds/mesos IMAGE_FLAGS='--source mesos=$(or $(MESOS),$(error set MESOS to the path of a Debian package of Mesos))'
-
-.PHONY: test-template
-test-template: export PLEIAD_NODE_PACKAGE = $(CURDIR)/dist/pleiad-node.deb
-test-template: image ## test a cluster from a Debian system with the node package
-	@hack/install run lxd test
-	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
-	$(E2E) -run TestOwnTemplate
-
-.PHONY: test-machines
-test-machines: image swarm-image ## run clusters on plain Debian containers and a VM that have the package pleiad-machine
-	@hack/install run lxd test release kvm
-	$(MAKE) --no-print-directory --old-file=build kind-images KINDS=kinds/postgresql
-	rm -rf bin/machines
-	DIST=bin/machines PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release
-	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachines|TestOwnSystem|TestOwnVM)'
-
-.PHONY: test-kind-image
-test-kind-image: ## build an image from a folder with a signed repository, and look into it
-	@hack/install go test image
-	PLEIAD_IMAGE_CACHE=$(CACHE) $(TEST) -count=1 -timeout 30m -run TestBuildFolder ./nodeimage
-
-.PHONY: test-upgrade
-test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
-test-upgrade: KINDS := kinds/nomad kinds/spark kinds/swarm kinds/valkey
-test-upgrade: image ## upgrade add-ons, Kubernetes under load, and the kinds in KINDS from Debian 12
-	@hack/install run lxd test
-	$(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(KINDS)'
-	$(E2E) -run '$(or $(RUN),TestUpgrade)' -kinds '$(abspath $(KINDS))'
-
-.PHONY: test-upstream
-test-upstream: image ## build an image from local mirrors of upstream without Go, and run a cluster on it
-	@hack/install run lxd test release
-	$(E2E) -run TestUpstream -upstream
-
-.PHONY: test-server-upgrade
-test-server-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
-test-server-upgrade: build ## upgrade the last release's server under running clusters
-	@hack/install image run lxd test
-	$(E2E) -run '$(or $(RUN),TestServerUpgrade)'
-
-.PHONY: conformance-kubernetes
-conformance-kubernetes: devbox ## run Kubernetes' conformance tests on the devbox
-	@hack/install conformance
-	test/conformance/build $(KUBERNETES) dist/conformance-$(KUBERNETES)
-	test/conformance/run dist/conformance-$(KUBERNETES)
-
-.PHONY: fuzz
-fuzz: ## run every fuzz target for FUZZTIME (10s)
-	hack/fuzz $(or $(FUZZTIME),10s)
 
 .PHONY: fuzz-short
 fuzz-short: ## run every fuzz target for a second
 	@hack/install go test
 	UNGUIDED=1 hack/fuzz 1s
 
-.PHONY: soak
-soak: export PLEIAD_SOAK = $(or $(SOAK),1h)
-soak: ## inject random faults for SOAK (1h); see docs/develop/testing.md
-	@hack/install go test
-	$(RACE) -count=1 -timeout 0 -v -run 'TestSoak|TestContention' $(CONTROL)
-	$(TEST) -count=1 -timeout 0 -run 'TestConverges|TestQuorum|TestTellsTheTruth' ./internal/kind/...
+# A slow target runs part by part through the schedule, which records each pass. With a variable
+# that selects tests, it runs its recipe at once and records nothing. The schedule sets PART.
+SELECTORS := PART RUN SKIP PACKAGES KINDS SCENARIOS IMAGE_FLAGS FUZZTIME SOAK FOCUS CLUSTER
+ifneq ($(filter command environment,$(foreach variable,$(SELECTORS),$(origin $(variable)))),)
+include test/slow.mk
+else
+.PHONY: $(SLOW_TESTS)
+$(SLOW_TESTS): go
+	@hack/schedule run $@
+endif
+
+# TARGET/PART runs one part.
+define part_rule
+$(1)/%: go
+	@hack/schedule run $$@
+endef
+$(foreach target,$(SLOW_TESTS),$(eval $(call part_rule,$(target))))
 
 .PHONY: bench
 bench: image kind-images ## run the benchmarks and compare them with their baselines

@@ -13,12 +13,7 @@ import (
 // testBackups restores a backup into a new cluster and in place, and lets Pleiad rebuild the new
 // cluster's lost control plane. It replaces the control plane node of "demo".
 func testBackups(t *testing.T, b *box) {
-	b.kube(t, "demo", "create", "secret", "generic", "saved", "--from-literal", "word=rosebud")
-	b.kube(t, "demo", "create", "deployment", "saved", "--image", b.busybox(t), "--", "sh", "-c", "trap exit TERM; sleep 1d & wait")
-	checkSaved(t, b, "demo")
-	began := time.Now()
-	backup := get[model.ClusterBackup](t, b, "cluster", "backup", "create", "demo", "--name", "saved")
-	t.Logf("backup: %d KB in %.1f s", backup.Size>>10, time.Since(began).Seconds())
+	saveAndBackUp(t, b)
 
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "copy", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--add-on", "none", "--from-backup", "saved")
 	checkSaved(t, b, "copy")
@@ -38,6 +33,16 @@ func testBackups(t *testing.T, b *box) {
 	for _, backup := range get[[]model.ClusterBackup](t, b, "cluster", "backup", "list") {
 		b.run(t, time.Minute, "cluster", "backup", "delete", backup.ID)
 	}
+}
+
+// saveAndBackUp creates the backup "saved" of a secret and a deployment in "demo".
+func saveAndBackUp(t *testing.T, b *box) {
+	b.kube(t, "demo", "create", "secret", "generic", "saved", "--from-literal", "word=rosebud")
+	b.kube(t, "demo", "create", "deployment", "saved", "--image", b.busybox(t), "--", "sh", "-c", "trap exit TERM; sleep 1d & wait")
+	checkSaved(t, b, "demo")
+	began := time.Now()
+	backup := get[model.ClusterBackup](t, b, "cluster", "backup", "create", "demo", "--name", "saved")
+	t.Logf("backup: %d KB in %.1f s", backup.Size>>10, time.Since(began).Seconds())
 }
 
 func testRollback(t *testing.T, b *box) {

@@ -17,7 +17,6 @@ var (
 	// quick is not Go's -short, with which the helpers of these tests skip everything that needs root.
 	quick         = flag.Bool("quick", false, "run TestScenarios instead of the long tests")
 	onlyScenarios = flag.String("scenarios", "", "`names` of the scenarios to run, separated by spaces (default: all)")
-	skipScenarios = flag.String("skip-scenarios", "", "`names` of the scenarios to leave out")
 )
 
 func skipIfQuick(t *testing.T) {
@@ -58,9 +57,10 @@ func rounds(directory *idptest.LDAP) []round {
 		// Any cluster would take its spare nodes.
 		{web: []scenario{{"spares", testSpares}}},
 		{
-			web: []scenario{{"features", features}},
+			web: []scenario{{"features", features}, {"add-ons", testAddOnsBriefly}},
 			lab: []scenario{
-				{"lifecycle", testLifecycle}, {"nodes", testNodes}, {"shared-etcd", testSharedEtcdBriefly}, {"backups", testWarmClusterAndBackups},
+				{"lifecycle", testLifecycle}, {"nodes", testNodes}, {"shared-etcd", testSharedEtcdBriefly},
+				{"backups", testWarmClusterAndBackups},
 				{"postgresql", testPostgreSQL}, {"nomad", kindBriefly("nomad")}, {"valkey", kindBriefly("valkey")},
 			},
 		},
@@ -103,9 +103,6 @@ func TestScenarios(t *testing.T) {
 }
 
 func isChosen(name string) bool {
-	if slices.Contains(strings.Fields(*skipScenarios), name) {
-		return false
-	}
 	return *onlyScenarios == "" || slices.Contains(strings.Fields(*onlyScenarios), name)
 }
 
@@ -121,7 +118,7 @@ func checkScenarioNames(t *testing.T, all []round) {
 			names = append(names, s.name)
 		}
 	}
-	for name := range strings.FieldsSeq(*onlyScenarios + " " + *skipScenarios) {
+	for name := range strings.FieldsSeq(*onlyScenarios) {
 		if !slices.Contains(names, name) {
 			t.Fatalf("there is no scenario %q; choose from: %s", name, strings.Join(names, ", "))
 		}

@@ -36,10 +36,29 @@ func keepSpares(t *testing.T, b *box, name, role string, size int, flags ...stri
 
 func awaitFilled(t *testing.T, b *box, name string) {
 	t.Helper()
+	filled := false
+	defer func() {
+		if !filled { // no project lists a pool's clusters, so the box does not show them
+			logWarmClusters(t, b, name)
+		}
+	}()
+
 	eventually(t, "the pool is filled", 10*time.Minute, func() (bool, string) {
 		pool := get[model.WarmPool](t, b, "warm-pool", "show", name)
 		return pool.Ready == pool.Size, model.ConditionOf(pool.Conditions, model.ConditionFilled).Message
 	})
+	filled = true
+}
+
+func logWarmClusters(t *testing.T, b *box, pool string) {
+	t.Helper()
+	for _, c := range get[[]model.Cluster](t, b, "warm-pool", "list-clusters", pool) {
+		t.Logf("cluster %s is %s: %s %v", c.Name, c.State, c.ErrorReason, c.Conditions)
+		if c.TaskID != "" {
+			task, _, _ := b.try(t, time.Minute, "task", "show", c.TaskID, "-o", "table")
+			t.Log(task)
+		}
+	}
 }
 
 // checkOnSpares checks that a cluster has taken all of the spares, and that each has its new name.

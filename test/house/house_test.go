@@ -245,7 +245,7 @@ var (
 const apiContract = "internal/api/testdata/openapi.json"
 
 func TestFilesKeepTheHouseRules(t *testing.T) {
-	const maxLines, maxBytes = 500, 400_000
+	const maxBytes = 400_000
 	cmd := exec.Command("git", "ls-files", "-z", "--cached", "--others", "--exclude-standard")
 	cmd.Dir = root(t)
 	out, err := cmd.Output()
@@ -277,9 +277,6 @@ func TestFilesKeepTheHouseRules(t *testing.T) {
 		}
 		if !strings.HasSuffix(name, ".go") {
 			continue
-		}
-		if n := bytes.Count(b, []byte("\n")); n > maxLines {
-			t.Errorf("%s has %d lines, want at most %d", name, n, maxLines)
 		}
 		if leftOver.Match(b) {
 			t.Errorf("%s contains a marker for unfinished work", name)

@@ -55,7 +55,7 @@ func TestBudgetsFitTheLimit(t *testing.T) {
 var goTestCommand = regexp.MustCompile(`go test .*`)
 
 func TestEveryPackageWithTestsIsInATarget(t *testing.T) {
-	makeArgs := []string{"--dry-run"}
+	makeArgs := []string{"--dry-run", "PART=test", "SCENARIOS=nodes", "MESOS=mesos.deb"}
 	for _, part := range parts(t, "test-all") {
 		// soak runs a few tests of many packages, which does not count for those.
 		if target, _, _ := strings.Cut(part, ":"); target != "soak" {
@@ -84,22 +84,23 @@ func TestCheckChooses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// The real schedule has its own tests.
+	const schedule = "#!/bin/sh\n! grep -q ^web/ || echo web-test/all\n"
 	for file, want := range map[string]string{
-		"README.md":              "targets: manual packages: scenarios: kinds:",
-		"low/new.go":             "targets: manual lint unit packages: ./high ./low scenarios: kinds:",
-		"low/new_test.go":        "targets: manual lint unit packages: ./low scenarios: kinds:",
-		"low/testdata/case.txt":  "targets: manual lint unit packages: ./low scenarios: kinds:",
-		"low/scripts/embedded":   "targets: manual lint unit packages: ./high ./low scenarios: kinds:",
-		"web/src/page.tsx":       "targets: manual lint unit web-test packages: scenarios: kinds:",
-		"internal/node/step.sh":  "targets: manual lint unit scenario packages: ./test/released scenarios: installation kinds:",
-		"internal/kind/egress/a": "targets: manual lint unit scenario packages: ./test/released scenarios: installation company-network company-services kinds:",
-		"examples/queue/join.sh": "targets: manual lint unit kind-life packages: ./kinds ./internal/cli ./internal/kind/declared ./nodeimage scenarios: kinds: examples/queue",
+		"README.md":             "targets: manual packages: scenarios:",
+		"test/passed.tsv":       "targets: manual packages: scenarios:",
+		"low/new.go":            "targets: manual lint unit packages: ./high ./low scenarios:",
+		"low/new_test.go":       "targets: manual lint unit packages: ./low scenarios:",
+		"low/testdata/case.txt": "targets: manual lint unit packages: ./low scenarios:",
+		"low/scripts/embedded":  "targets: manual lint unit packages: ./high ./low scenarios:",
+		"web/src/page.tsx":      "targets: manual lint unit web-test/all packages: scenarios:",
+		"internal/node/step.sh": "targets: manual lint unit scenario packages: ./test/released scenarios: installation",
 	} {
 		t.Run(file, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			writeFiles(t, dir, map[string]string{
-				"hack/check": string(script), "go.mod": "module m\n",
+				"hack/check": string(script), "hack/schedule": schedule, "go.mod": "module m\n",
 				"low/low.go": "package low\n", "low/low_test.go": "package low\n",
 				"high/high.go": "package high\nimport _ \"m/low\"\n", "high/high_test.go": "package high\n",
 				"other/other.go": "package other\n", "other/other_test.go": "package other\n",
@@ -122,7 +123,7 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+		if err := os.WriteFile(name, []byte(content), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}

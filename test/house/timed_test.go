@@ -19,6 +19,7 @@ reader: pipe ; @cat fifo
 broken: ; @echo its reason; exit 1
 slow: ; @sleep 1
 tests: ; @printf -- '--- FAIL: TestA (1s)\n    --- FAIL: TestA/x (1s)\n--- FAIL: TestB (1s)\nFAIL\tm/p\t1s\nFAIL\tm/q [build failed]\n'; exit 1
+verbose: ; @printf -- '=== RUN   TestA\n    cause\n=== RUN   TestB\n    noise\n--- FAIL: TestA (1s)\n--- PASS: TestB (1s)\n'; exit 1
 scenarios: ; @printf -- '--- FAIL: TestScenarios (1s)\n    --- FAIL: TestScenarios/vms (1s)\n        --- FAIL: TestScenarios/vms/x (1s)\nFAIL\tm/e2e\t1s\n'; exit 1
 `
 
@@ -39,6 +40,7 @@ func TestTimed(t *testing.T) {
 		"a job that nobody awaits fails":   {"broken& pipe", `its reason\n.*broken +\w+ +FAILED\n +total`, false},
 		"a job fails before the next runs": {"pipe broken& writer& reader", `its reason\n.*written\n.*broken +\w+ +FAILED`, false},
 		"a part is over its budget":        {"slow:0 pipe:3600", `slow +\w+ +over its budget of 0m00s\n +pipe +\w+\n`, true},
+		"the cause stands at the end":      {"verbose pipe", `The end of TestA:\n    cause\n\nTime taken`, false},
 		"each failure has a command":       {"tests scenarios", `failed:\n  make tests PACKAGES=m/p RUN='TestA\|TestB'\n  make tests PACKAGES=m/q\n  make scenario NAME=vms\n$`, false},
 	} {
 		t.Run(name, func(t *testing.T) {

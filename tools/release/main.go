@@ -39,12 +39,30 @@ func run(ctx context.Context) error {
 	if dist == "" {
 		dist = "dist"
 	}
-	switch {
-	case flag.Arg(0) == "images" && flag.NArg() > 1:
-		return addImages(dist, flag.Args()[1:])
-	case flag.NArg() > 0:
-		return errors.New("usage: hack/release [images FILE ...]")
+
+	key, err := newSigner(ctx)
+	if err != nil {
+		return err
 	}
+
+	switch {
+	case flag.NArg() == 0:
+		err = buildRelease(ctx, dist)
+	case flag.Arg(0) == "images" && flag.NArg() > 1:
+		err = addImages(dist, flag.Args()[1:])
+	case flag.Arg(0) != "sign" || flag.NArg() > 1:
+		err = errors.New("usage: hack/release [images FILE ... | sign]")
+	case key == "":
+		err = errors.New("set SIGNING_KEY to the file of an SSH key")
+	}
+	if err != nil {
+		return err
+	}
+
+	return key.signChecksums(ctx, dist)
+}
+
+func buildRelease(ctx context.Context, dist string) error {
 	platforms, platformsErr := choose("PLATFORMS", allPlatforms)
 	formats, formatsErr := choose("FORMATS", allFormats)
 	if err := errors.Join(platformsErr, formatsErr); err != nil {

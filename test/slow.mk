@@ -1,0 +1,264 @@
+# The recipes of the slow targets. targets.yaml splits them into parts, and says when each is due.
+# The Makefile includes this file; see docs/develop/slow-tests.md.
+
+.PHONY: portable
+portable: ## compile and lint the command line for macOS and Windows
+	@hack/install go
+	GOGC=400 GOOS=darwin GOARCH=arm64 go build -ldflags "$(LDFLAGS)" -o bin/darwin/ ./cmd/pleiad
+	GOGC=400 GOOS=windows GOARCH=amd64 go build -ldflags "$(LDFLAGS)" -o bin/windows/ ./cmd/pleiad
+	@hack/install lint
+	hack/lint-code other-systems
+
+.PHONY: race
+race: go ## run the heavy unit tests with the race detector
+	@hack/install test image
+	@$(call on,$(RACE) -timeout 20m,$(call list,$(HEAVY)))
+
+.PHONY: web-test
+web-test: webserver ## test the web page in Chromium
+	@hack/install browser
+	$(NPM) test
+
+# These tests mostly wait, so four can share two cores. Go's test cache does not see the daemons:
+# after an upgrade of one, run conformance.
+.PHONY: conformance-quick
+conformance-quick: go ## like conformance, without the repeated cases
+	@hack/install test run lxd incus image kvm
+	@$(call on,$(RACE) -p 4 -timeout 20m -skip '$(REPEATED)',$(filter-out $(call list,$(SIMULATED)),$(call list,$(CONFORMANCE))))
+
+.PHONY: conformance
+conformance: go ## test the store and the drivers against real etcd, LXD and libvirt daemons
+	@hack/install test run lxd incus image kvm
+	@$(call on,$(RACE) -count=1 -timeout 20m,$(call list,$(CONFORMANCE)))
+
+.PHONY: soak-short
+soak-short: ## inject a few rounds of random faults, with the race detector
+	@hack/install go test
+	$(RACE) -count=1 -run '^TestSoak$$' $(CONTROL)
+
+.PHONY: faults-quick
+faults-quick: ## inject two faults into a three-server installation
+	@hack/install go test
+	$(RACE) -count=1 -timeout 20m -v ./test/faults -quick
+
+.PHONY: faults
+faults: go ## kill controllers at every step, and each part of a three-server installation
+	@hack/install go test
+	@$(call on,$(RACE) -count=1 -parallel 4 -timeout 20m,$(call list,$(CONTROL)))
+	@$(call on,$(RACE) -count=1 -timeout 20m -v,$(call list,./test/faults/...))
+
+e2e ova-short: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+
+.PHONY: ova-short
+ova-short: machine-image ## import the appliance into a simulated vSphere
+	@hack/install test
+	$(TEST) -count=1 -short ./test/ova
+
+.PHONY: slow-scenarios
+slow-scenarios: ## run the scenarios that e2e-quick leaves out
+	$(MAKE) --no-print-directory scenario NAME='$(SCENARIOS)'
+
+.PHONY: e2e
+e2e: image swarm-image $(if $(findstring VSphere,$(or $(RUN),VSphere)),machine-image) ## test real clusters in long and repeated cases
+	@hack/install run lxd test
+	$(E2E)
+
+kvm-short test-devices test-ec2 test-ironic test-kvm test-openstack: export PLEIAD = $(CURDIR)/bin/pleiad
+kvm-short test-ec2 test-ironic test-kvm test-openstack: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+
+.PHONY: kvm-short
+kvm-short: machine-image ## boot the node image on libvirt until its agent registers
+	@hack/install run lxd test kvm
+	$(TEST) -count=1 -timeout 20m -v -run TestNodeRegisters ./test/kvm
+
+.PHONY: test-devices
+test-devices: build ## pass emulated PCI devices through libvirt, on a host that is an emulated VM
+	@hack/install run test kvm
+	$(TEST) -count=1 -timeout 1h -v -run TestDevices ./test/kvm
+
+.PHONY: test-ec2
+test-ec2 test-kvm: export PLEIAD_SWARM_IMAGE = $(CURDIR)/$(SWARM_MACHINE_IMAGE)
+test-ec2: machine-image swarm-machine-image ## test the driver against moto, an imitation of EC2, with real nodes behind it
+	@hack/install run lxd test kvm ec2
+	$(TEST) -count=1 -timeout 1h -v ./test/ec2
+
+.PHONY: test-ironic
+test-ironic: machine-image ## test the driver against a real Ironic, and deploy a node to an emulated machine
+	@hack/install run test kvm ironic
+	$(TEST) -count=1 -timeout 2h -v ./test/ironic
+
+# The test takes files from these packages. Installing them would set up the system's own services.
+.PHONY: test-openstack
+test-openstack: export PLEIAD_OPENSTACK_PACKAGES = $(CURDIR)/dist/openstack
+test-openstack: machine-image ## test the driver against real services of OpenStack, and boot a node from its config drive
+	@hack/install run test kvm openstack
+	rm -rf dist/openstack && mkdir dist/openstack && cd dist/openstack && apt-get -qq download cinder-common glance-common neutron-common nova-common
+	$(TEST) -count=1 -timeout 1h -v ./test/openstack
+
+.PHONY: test-kvm
+test-kvm: image machine-image swarm-machine-image ## test real VMs, a cluster and containers on libvirt
+	@hack/install run lxd test kvm lxd-vm storage-servers
+	$(TEST) -count=1 -p 1 -timeout 2h -v ./test/kvm ./test/ova
+	$(if $(findstring Worker,$(or $(RUN),Worker)),$(E2E) -quick -machines -run '$(or $(RUN),TestWorkerInVM)')
+
+# make builds the release, because that can outlast a test's deadline.
+.PHONY: release-test
+release-test: build ## check the contents of the packages
+	@hack/install release signing tofu
+	rm -rf bin/release
+	DIST=bin/release PROGRAM=bin/pleiad PLATFORMS=linux/$$(go env GOARCH) hack/release
+	PLEIAD_RELEASE=$(CURDIR)/bin/release $(TEST) -count=1 -run TestRelease ./test/install
+
+provider-test test-terraform: export PLEIAD_PROVIDER = $(CURDIR)/bin/terraform-provider-pleiad
+
+.PHONY: provider-test
+provider-test: provider ## test the provider with OpenTofu, against a server with simulated hosts
+	@hack/install tofu
+	cd provider && $(TEST)
+	$(TEST) -count=1 -timeout 20m ./test/terraform
+
+.PHONY: test-terraform
+test-terraform: provider image ## apply the Terraform example to an empty installation with real hosts
+	@hack/install run lxd test tofu tofu-providers
+	$(call kind_images,kinds/postgresql)
+	$(E2E) -run TestTerraformExample
+
+.PHONY: test-install
+test-install: image $(WEB_PACKAGES) ## build clusters from the package on Debian 13, and from go install
+	@hack/install run lxd test release browser install-test
+	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 60m -v -run TestInstall ./test/install
+
+.PHONY: test-incus
+test-incus: image ## test the driver and a real cluster on Incus
+	@hack/install run incus test
+	PLEIAD_DEVBOX_DAEMON=incus $(TEST) -count=1 -run 'TestOnTheHost|TestConnectAndTrust' ./internal/hypervisor/lxd
+	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 20m -v ./test/incus
+
+.PHONY: test-providers
+test-providers: ## sign in at a real Samba domain controller, and at the Dex in PLEIAD_DEX or on the PATH
+	@hack/install go test samba
+	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' $(CONTROL)
+
+.PHONY: test-kinds
+test-kinds: image kind-images ## take a cluster of each folder in KINDS through its life
+	@hack/install run lxd test
+	$(E2E) -run '$(or $(RUN),TestKinds)' -kinds '$(abspath $(KINDS))'
+
+.PHONY: test-kind-try
+test-kind-try: ## mend a kind with "kind try", and take the examples of "kind init" through their lives
+	$(MAKE) --no-print-directory test-kinds KINDS='$(wildcard internal/cli/examplekinds/*)' RUN='$(or $(RUN),TestKindTry|TestKinds\b)'
+
+.PHONY: test-partitions
+test-partitions: ## cut a minority of the voters off from a cluster of each folder in KINDS
+	$(MAKE) --no-print-directory test-kinds RUN=TestPartitions
+
+.PHONY: test-lost-quorum
+test-lost-quorum: ## recover Kubernetes and each folder in KINDS from a survivor and from a backup
+	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestLostQuorum)'
+
+.PHONY: test-kinds-kvm
+test-kinds-kvm: image ## run each folder in KINDS in emulated virtual machines
+	@hack/install run lxd test disk kvm
+	$(MAKE) --no-print-directory --old-file=build kind-images KIND_IMAGES=dist/kvm IMAGE_FLAGS='--format lxd,qcow2 $(IMAGE_FLAGS)'
+	$(E2E) -run '$(or $(RUN),TestKindsInVMs)' -machines -kinds '$(abspath $(KINDS))' -kind-images $(CURDIR)/dist/kvm
+
+.PHONY: test-essentials
+test-essentials: image ## delete what Pleiad relies on in real clusters
+	@hack/install run lxd test
+	$(call kind_images,kinds/nomad kinds/postgresql)
+	$(E2E) -run '$(or $(RUN),TestEssentials)' -essentials
+
+.PHONY: test-reports
+test-reports: image ## replay public bug reports on real Kubernetes, Nomad and Swarm clusters
+	@hack/install run lxd test
+	$(call kind_images,kinds/nomad kinds/swarm)
+	$(E2E) -run '$(or $(RUN),TestReports)' -reports
+
+.PHONY: test-databases
+test-databases: image ## fill, damage and cut off real PostgreSQL and Valkey clusters
+	@hack/install run lxd test
+	$(call kind_images,kinds/postgresql kinds/valkey)
+	$(E2E) -run '$(or $(RUN),TestDatabases)' -databases
+
+.PHONY: test-recovery
+test-recovery: ## restore a real PostgreSQL to points in time, and from an S3 server after Pleiad is lost
+	$(MAKE) --no-print-directory test-databases RUN='$(or $(RUN),TestRecovery)'
+
+.PHONY: test-mesos
+test-mesos: ## like test-kinds for Mesos, with the Debian package MESOS
+	$(MAKE) test-kinds KINDS=kinds/mesos IMAGE_FLAGS='--source mesos=$(or $(MESOS),$(error set MESOS to the path of a Debian package of Mesos))'
+
+.PHONY: test-template
+test-template: export PLEIAD_NODE_PACKAGE = $(CURDIR)/dist/pleiad-node.deb
+test-template: image ## test a cluster from a Debian system with the node package
+	@hack/install run lxd test
+	bin/pleiad image build kubernetes --version $(KUBERNETES) --format deb --file $(PLEIAD_NODE_PACKAGE) --cache-dir $(CACHE)
+	$(E2E) -run TestOwnTemplate
+
+.PHONY: test-machines
+test-machines: image swarm-image ## run clusters on plain Debian containers and a VM that have the package pleiad-machine
+	@hack/install run lxd test release kvm
+	$(call kind_images,kinds/postgresql)
+	rm -rf bin/machines
+	DIST=bin/machines PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release
+	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachines|TestOwnSystem|TestOwnVM)'
+
+.PHONY: test-kind-image
+test-kind-image: ## build an image from a folder with a signed repository, and look into it
+	@hack/install go test image
+	PLEIAD_IMAGE_CACHE=$(CACHE) $(TEST) -count=1 -timeout 30m -run TestBuildFolder ./nodeimage
+
+.PHONY: test-upgrade
+test-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
+test-upgrade: KINDS := kinds/nomad kinds/spark kinds/swarm kinds/valkey
+test-upgrade: image ## upgrade add-ons, Kubernetes under load, and the kinds in KINDS from Debian 12
+	@hack/install run lxd test
+	$(call kind_images,$(KINDS))
+	$(E2E) -run '$(or $(RUN),TestUpgrade)' -kinds '$(abspath $(KINDS))'
+
+.PHONY: test-upstream
+test-upstream: image ## build an image from local mirrors of upstream without Go, and run a cluster on it
+	@hack/install run lxd test release
+	$(E2E) -run TestUpstream -upstream
+
+.PHONY: test-server-upgrade
+test-server-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
+test-server-upgrade: build ## upgrade the last release's server under running clusters
+	@hack/install image run lxd test
+	$(E2E) -run '$(or $(RUN),TestServerUpgrade)'
+
+.PHONY: conformance-kubernetes
+# A part gets a new cluster, because a run leaves out the tests that its cluster has passed.
+conformance-kubernetes: export CLUSTER ?= $(if $(PART),conformance,demo)
+conformance-kubernetes: ## run Kubernetes' conformance tests on the devbox
+	@hack/install conformance
+	$(MAKE) --no-print-directory devbox KIND=kubernetes FROM=source DEVBOX_FLAGS="--cluster $$CLUSTER"
+	test/conformance/build $(KUBERNETES) dist/conformance-$(KUBERNETES)
+	test/conformance/run dist/conformance-$(KUBERNETES)
+	$(if $(PART),eval "$$(bin/pleiad devbox env)" && pleiad --yes cluster delete "$$CLUSTER" --delete-volumes)
+
+.PHONY: fuzz
+fuzz: ## run every fuzz target for FUZZTIME (10s)
+	@hack/install go test
+	hack/fuzz $(or $(FUZZTIME),10s) $(PACKAGES:%/...=%)
+
+.PHONY: soak
+soak: export PLEIAD_SOAK = $(or $(SOAK),10m)
+soak: ## inject random faults, also for a time in SOAK; see docs/develop/testing.md
+	@hack/install go test
+	$(if $(filter kinds,$(PART)),,$(RACE) -count=1 -timeout 0 -v -run 'TestSoak|TestContention' $(CONTROL))
+	$(if $(filter controller,$(PART)),,$(TEST) -count=1 -timeout 0 -run 'TestConverges|TestQuorum|TestTellsTheTruth' ./internal/kind/...)
+
+.PHONY: vulncheck
+vulncheck: ## look for known vulnerabilities in the modules, and in the programs of a node
+	@hack/install go curl
+	@hack/vulncheck $(IMAGE)
+
+FRESH_devbox := trixie 'test/install/devbox.sh KIND=postgresql'
+FRESH_kubernetes := trixie 'test/install/devbox.sh FROM=source'
+FRESH_test := bookworm 'make test'
+
+.PHONY: test-fresh
+test-fresh: ## run the README's commands on a new Debian with only git and make
+	@hack/install fresh
+	hack/fresh $(or $(FRESH_$(PART)),$(error run test-fresh/devbox, test-fresh/kubernetes or test-fresh/test))

@@ -1,0 +1,495 @@
+# The slow tests: all that `make test` leaves out. Their recipes are in slow.mk, and their latest
+# passes in passed.tsv. docs/develop/slow-tests.md explains how they are run.
+#
+#   target     its name in slow.mk
+#   shows      what a pass shows, for docs/reference/tested-platforms.md
+#   protects   data, upgrades, repair, installation, features or platforms: the order in which stale ones run
+#   days       the greatest age of a pass
+#   minutes    how long it takes on two cores once its images are built; at most 20
+#   paths      a change of these makes it stale
+#   check      a change of these also makes `make check` run it
+#   unitTests  tests outside test/ count as its files too
+#   maySkip    a pattern for the tests that it skips by design; any other skip records no pass
+#   needs      a variable without which it cannot run
+#   parts      split it; each has a name, minutes, the variables of make in `with`, and further paths or check
+#
+# A path is the start of a file's name. It may have {a,b} and *, and +NAME stands for a group.
+groups:
+  folder: internal/kind/{declared,lifecycle,floating}/ internal/node/*.go nodeimage/{folder,common/}
+  kubernetes: internal/kind/{kubernetes,lifecycle,floating}/ internal/node/*.go nodeimage/kubernetes/{files,modules,versions}
+  data: internal/control/cluster/{backups,changelogs,datadisks}/ internal/control/infra/{buckets,disks}/ internal/blob/
+  repair: internal/control/cluster/{clusters,observer,servicing}/ internal/control/infra/{nodes,vms}/
+  addons: nodeimage/kubernetes/addons/ internal/node/{csi,installer}/ internal/control/cluster/{addons,volumes}/
+  trial: test/e2e/{kinds,kindclient}_
+  drivers: internal/hypervisor/{conformance,cloudkit}/
+
+targets:
+  - target: test-recovery
+    shows: PostgreSQL is restored to points in time, through failovers and outages, and from SeaweedFS after the server is lost
+    protects: data
+    days: 14
+    paths: kinds/postgresql/ +folder +data test/e2e/{recovery,databases}_
+    parts:
+      - {name: times, minutes: 15, with: {RUN: "TestRecovery/(download|dropped|idle|gap)"}}
+      - {name: losses, minutes: 15, with: {RUN: TestRecovery, SKIP: "TestRecovery/(download|dropped|idle|gap)"}}
+
+  - target: test-databases
+    shows: PostgreSQL and Valkey keep their data through full disks, damaged files, hangs, partitions and changes
+    protects: data
+    days: 14
+    paths: +folder +data internal/control/cluster/{actions,logins,updates}/ test/e2e/{database,lastcopy}
+    parts:
+      - name: postgresql-faults
+        minutes: 15
+        paths: kinds/postgresql/
+        with: {RUN: "TestDatabases/postgresql3/(idle|full|hung|damaged|empty)"}
+      - name: postgresql-changes
+        minutes: 15
+        paths: kinds/postgresql/
+        with: {RUN: TestDatabases/postgresql3, SKIP: "TestDatabases/postgresql3/(idle|full|hung|damaged|empty)"}
+      - {name: postgresql-alone, minutes: 15, paths: kinds/postgresql/, with: {RUN: TestDatabases/postgresql1}}
+      - {name: valkey, minutes: 15, paths: kinds/valkey/ test/e2e/valkey_, with: {RUN: TestDatabases/valkey}}
+
+  - target: test-lost-quorum
+    shows: Kubernetes and each kind with a script `revive` recover from one survivor of three, and from a backup
+    protects: data
+    days: 21
+    paths: +data test/e2e/quorum_
+    maySkip: /(swarm|zookeeper)/backup$
+    parts:
+      - {name: postgresql, minutes: 8, paths: +folder kinds/postgresql/, with: {KINDS: kinds/postgresql, SKIP: /kubernetes}}
+      - {name: valkey, minutes: 6, paths: +folder kinds/valkey/, with: {KINDS: kinds/valkey, SKIP: /kubernetes}}
+      - {name: kubernetes, minutes: 15, paths: +kubernetes, with: {KINDS: "", RUN: TestLostQuorum/kubernetes}}
+      - name: others
+        minutes: 12
+        paths: +folder kinds/{nomad,swarm}/ examples/zookeeper/
+        with: {KINDS: kinds/nomad kinds/swarm examples/zookeeper, SKIP: /kubernetes}
+
+  - target: test-partitions
+    shows: a minority of five voters or of three is cut off, and no acknowledged write is lost
+    protects: data
+    days: 21
+    paths: +folder test/e2e/partition_
+    parts:
+      - {name: databases, minutes: 12, paths: "kinds/{postgresql,valkey}/", with: {KINDS: kinds/postgresql kinds/valkey}}
+      - {name: schedulers, minutes: 12, paths: "kinds/{nomad,swarm}/", with: {KINDS: kinds/nomad kinds/swarm}}
+      - {name: examples, minutes: 15, paths: "examples/*/", with: {KINDS: examples/rabbitmq examples/zookeeper}}
+
+  - target: test-server-upgrade
+    shows: a new server leaves the last release's Kubernetes and swarm alone, and mends the PostgreSQL of v0.6.0
+    protects: upgrades
+    days: 14
+    paths: internal/{store,plan}/ test/e2e/serverupgrade_
+    parts:
+      - {name: clusters, minutes: 10, paths: +kubernetes +folder kinds/swarm/, with: {RUN: 'TestServerUpgrade\b'}}
+      - name: mends
+        minutes: 15
+        paths: +folder kinds/{mends,postgresql/} test/e2e/mend_
+        with: {RUN: TestServerUpgradeMendsPostgreSQL}
+
+  - target: test-upgrade
+    shows: add-ons, Kubernetes v1.36 under load, and Swarm, Nomad, Valkey and Spark on Debian 12 are upgraded
+    protects: upgrades
+    days: 21
+    paths: internal/control/cluster/upgrades/
+    parts:
+      - {name: add-ons, minutes: 15, paths: +addons test/e2e/upgrade_, with: {KINDS: "", RUN: 'TestUpgrade\b'}}
+      - {name: kubernetes, minutes: 15, paths: +kubernetes test/e2e/debian_, with: {KINDS: "", RUN: TestUpgradeUnderLoad}}
+      - name: swarm-valkey
+        minutes: 12
+        paths: +folder kinds/{swarm,valkey}/ test/e2e/debian_
+        with: {KINDS: kinds/swarm kinds/valkey, RUN: TestUpgradeOfKinds}
+      - name: nomad-spark
+        minutes: 15
+        paths: +folder kinds/{nomad,spark}/ test/e2e/debian_
+        with: {KINDS: kinds/nomad kinds/spark, RUN: TestUpgradeOfKinds}
+
+  - target: soak-short
+    shows: a few rounds of random faults in the controller, with the race detector
+    protects: repair
+    days: 14
+    minutes: 3
+    check: internal/control/
+
+  - target: faults-quick
+    shows: three servers go on through two faults
+    protects: repair
+    days: 14
+    minutes: 4
+    check: internal/{store,retry}/ internal/control/base/reconcile/ test/{faults,etcdmember}/
+
+  - target: faults
+    shows: the controller is killed at every step, and so is each part of an installation with three servers
+    protects: repair
+    days: 30
+    maySkip: ^TestReal
+    parts:
+      - {name: controller, minutes: 15, paths: internal/control/, with: {PACKAGES: ./internal/control}}
+      - {name: servers, minutes: 10, paths: "internal/{store,retry,server}/ test/faults/", with: {PACKAGES: ./test/faults/...}}
+
+  - target: e2e
+    shows: Kubernetes and Swarm through long cases, such as frozen nodes, lost members and certificates that expire
+    protects: repair
+    days: 30
+    paths: +kubernetes
+    parts:
+      - {name: cluster, minutes: 18, paths: +repair test/e2e/cluster_, with: {RUN: TestCluster}}
+      - {name: control-plane, minutes: 18, paths: +repair test/e2e/controlplane_, with: {RUN: TestControlPlane}}
+      - {name: mishaps, minutes: 18, paths: +repair test/e2e/mishaps_, with: {RUN: TestMishaps}}
+      - {name: swarm-mishaps, minutes: 12, paths: +repair kinds/swarm/ test/e2e/mishaps_, with: {RUN: TestSwarmMishaps}}
+      - {name: add-ons, minutes: 15, paths: +addons test/e2e/addons_, with: {RUN: TestAddOns, SKIP: "TestAddOns/(warm|backups|failover)"}}
+      - {name: backups, minutes: 15, paths: +addons +data test/e2e/backups_, with: {RUN: "TestAddOns/(warm|backups|failover)"}}
+      - {name: defaults, minutes: 8, paths: nodeimage/common/ test/e2e/defaults_, with: {RUN: TestNodeDefaults}}
+      - {name: tour, minutes: 12, paths: test/e2e/tour_, with: {RUN: TestTour}}
+      - {name: vsphere, minutes: 10, paths: internal/hypervisor/vsphere/ test/e2e/vsphere_, with: {RUN: TestVSphere}}
+
+  - target: test-essentials
+    shows: Kubernetes, Nomad and PostgreSQL get back what Pleiad needs in them after a user has deleted it
+    protects: repair
+    days: 30
+    minutes: 15
+    paths: +kubernetes +folder kinds/{nomad,postgresql}/ test/e2e/essentials_
+
+  - target: test-reports
+    shows: mishaps from public bug reports on Kubernetes, Nomad and Swarm end well
+    protects: repair
+    days: 30
+    parts:
+      - {name: kubernetes, minutes: 12, paths: +kubernetes test/e2e/reports_, with: {RUN: "TestReports/(kubernetes|first)"}}
+      - {name: others, minutes: 15, paths: "+folder kinds/{nomad,swarm}/ test/e2e/reports_", with: {SKIP: "TestReports/(kubernetes|first)"}}
+
+  - target: race
+    shows: the unit tests of the API and the command line, with the race detector
+    protects: repair
+    days: 30
+    minutes: 15
+    paths: cmd/pleiad/ internal/{api,cli,imagefile,manual}/ internal/control/cluster/{datadisks,volumes}/
+    maySkip: ^Fuzz
+
+  - target: soak
+    shows: random faults from new seeds, in the controller and in each kind's decisions
+    protects: repair
+    days: 30
+    parts:
+      - {name: controller, minutes: 12, paths: internal/control/, with: {SOAK: 5m}}
+      - {name: kinds, minutes: 12, paths: internal/kind/, with: {SOAK: 1m}}
+
+  - target: fuzz
+    shows: each parser takes ten seconds of new inputs
+    protects: repair
+    days: 30
+    minutes: 20
+    paths: internal/{input,manifest,model,imagefile}/
+
+  - target: test-fresh
+    shows: on a new Debian with only git and make, `make devbox` with PostgreSQL and with Kubernetes (13), and `make test` (12)
+    protects: installation
+    days: 30
+    paths: go.mod Makefile hack/{build,fresh,install}
+    parts:
+      - {name: devbox, minutes: 10, paths: hack/devbox internal/devbox/ test/install/devbox.sh}
+      - {name: kubernetes, minutes: 40, paths: hack/devbox internal/devbox/ test/install/devbox.sh}
+      - {name: test, minutes: 60}
+
+  - target: vulncheck
+    shows: Go's database has no vulnerability that reaches Pleiad or the Go programs of a Kubernetes node
+    protects: installation
+    days: 7
+    minutes: 10
+    paths: go.mod */go.mod */module.mod
+
+  - target: release-test
+    shows: the packages and archives have the right files, and the manual's commands verify their signature
+    protects: installation
+    days: 14
+    minutes: 6
+    paths: go.mod
+    check: deploy/ tools/release/ test/install/{release,signature}_ hack/release attachments.go cmd/pleiad/man
+
+  - target: portable
+    shows: the command line compiles for macOS and Windows
+    protects: installation
+    days: 14
+    minutes: 6
+    paths: cmd/pleiad/ internal/cli/
+    check: go.mod internal/cli/*{windows,darwin,other}
+
+  - target: test-install
+    shows: the `.deb`, the `.rpm` and `go install` on Debian 13 with systemd, up to a cluster from a terminal and from Chromium
+    protects: installation
+    days: 30
+    paths: deploy/package/ tools/release/ internal/{setup,cli/wizard}/ test/install/
+    parts:
+      - {name: package, minutes: 15, with: {SKIP: "TestInstall/(go|package_alone)"}}
+      - {name: others, minutes: 15, with: {SKIP: 'TestInstall/^package(_and_page)?\b'}}
+
+  - target: test-upstream
+    shows: a cluster from `--from upstream`, with a local web server and a local registry that hold our own builds
+    protects: installation
+    days: 30
+    minutes: 12
+    check: nodeimage/{fetch,origin,extension,internal/upstream/,kubernetes/upstream} test/e2e/{upstream_,mirrors_,testdata/publish}
+
+  - target: test-template
+    shows: a cluster from an operator's own template with Debian 12 and cloud-init, in a container
+    protects: installation
+    days: 60
+    minutes: 12
+    paths: nodeimage/{deb.go,common/} test/e2e/template_
+
+  - target: web-test
+    shows: all scenarios of the web page, and its accessibility, in Chromium
+    protects: features
+    days: 14
+    minutes: 6
+    unitTests: true
+    check: web/ test/webserver/ internal/manual/ internal/api/testdata/openapi
+
+  - target: provider-test
+    shows: the provider with OpenTofu, against simulated hosts
+    protects: features
+    days: 14
+    minutes: 6
+    unitTests: true
+    check: go.mod provider/ client/ internal/{manifest,control/files}/ test/terraform/
+
+  - target: slow-scenarios
+    shows: the [scenarios](../develop/testing.md#scenarios-on-real-clusters) that `make test` leaves out, such as add-ons, Swarm and containers
+    protects: features
+    days: 21
+    maySkip: it_grows_and_shrinks
+    parts:
+      - name: add-ons
+        minutes: 9
+        with: {SCENARIOS: add-ons backups}
+        paths: +kubernetes internal/control/cluster/{backups,warm}/ test/e2e/{features,warm,backups,tour}_
+        check: +addons examples/web
+      - {name: kinds, minutes: 4, with: {SCENARIOS: swarm nomad valkey}, paths: "kinds/{nomad,swarm,valkey}/", check: +folder test/e2e/swarm_}
+      - {name: company-network, minutes: 6, with: {SCENARIOS: company-network}, check: internal/kind/*egress test/e2e/egress_}
+      - name: company-services
+        minutes: 8
+        with: {SCENARIOS: company-services}
+        check: internal/*{egress,outbound,passwordcheck} *{docker-mtu,gateway-bridge} test/e2e/company
+      - name: containers
+        minutes: 10
+        with: {SCENARIOS: containers}
+        check: internal/{docker/,api/docker,control/*solo,node/call} kinds/swarm/{files/,recipe} test/{e2e/containers,e2e/testdata/compose,noderoot/}
+      - name: lifecycle
+        minutes: 10
+        with: {SCENARIOS: lifecycle}
+        check: internal/kind/{lifecycle,floating,kubernetes}/ internal/control/cluster/upgrades/ test/e2e/{lifecycle,controlplane,change,rollout}_
+      - {name: moves, minutes: 4, with: {SCENARIOS: moves}, check: "internal/{control/infra/moves/,hypervisor/lxd/copy} test/e2e/moves_"}
+      - name: nodes
+        minutes: 6
+        with: {SCENARIOS: nodes}
+        check: internal/node/{call,program,terminal} internal/control/cluster/{nodeaccess,servicing,workloads}/ test/e2e/nodes_
+      - name: pool-subnet
+        minutes: 5
+        with: {SCENARIOS: pool-subnet}
+        check: internal/control/cluster/admission/{poolsubnets,addresses} test/e2e/poolsubnet_
+      - name: settings
+        minutes: 15
+        with: {SCENARIOS: settings own-network}
+        check: internal/kind/kubesettings/ internal/kind/kubernetes/{setting,marks,room,endpoint,ownnetwork,scripts/*{-settings,programs,marks}} test/e2e/settings_
+      - {name: shared-etcd, minutes: 4, with: {SCENARIOS: shared-etcd}, check: internal/kind/kubernetes/etcd test/e2e/etcd_}
+      - {name: spares, minutes: 10, with: {SCENARIOS: spares}, check: "internal/*/{spare,hostname,grow} test/e2e/spares_"}
+      - {name: vsphere, minutes: 6, with: {SCENARIOS: vsphere}, check: "internal/hypervisor/vsphere/ test/{lxdimage,vcenter}/ test/e2e/{vsphere,lab}_"}
+
+  - target: test-kinds
+    shows: each folder but Mesos passes [the conformance test of kinds](../develop/adding-a-kind.md#testing-on-real-nodes) in containers
+    protects: features
+    days: 30
+    paths: +folder +trial
+    maySkip: /(spark|swarm|rabbitmq|zookeeper)/restore$
+    parts:
+      - {name: postgresql, minutes: 18, check: kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: 'TestKinds\b'}}
+      - {name: valkey, minutes: 12, check: kinds/valkey/, with: {KINDS: kinds/valkey, RUN: 'TestKinds\b'}}
+      - {name: swarm, minutes: 12, check: kinds/swarm/, with: {KINDS: kinds/swarm, RUN: 'TestKinds\b'}}
+      - {name: nomad, minutes: 14, check: kinds/nomad/, with: {KINDS: kinds/nomad, RUN: 'TestKinds\b'}}
+      - {name: spark, minutes: 15, check: kinds/spark/, with: {KINDS: kinds/spark, RUN: 'TestKinds\b'}}
+      - {name: rabbitmq, minutes: 18, check: examples/rabbitmq/, with: {KINDS: examples/rabbitmq, RUN: 'TestKinds\b'}}
+      - {name: zookeeper, minutes: 15, check: examples/zookeeper/, with: {KINDS: examples/zookeeper, RUN: 'TestKinds\b'}}
+      - name: certificates
+        minutes: 12
+        paths: kinds/{postgresql,valkey,swarm}/
+        with: {KINDS: kinds/postgresql kinds/valkey kinds/swarm, RUN: TestKindsRenewCertificates}
+      - name: more-certificates
+        minutes: 20
+        paths: kinds/{nomad,spark}/ examples/*/
+        with: {KINDS: kinds/nomad kinds/spark examples/rabbitmq examples/zookeeper, RUN: TestKindsRenewCertificates}
+
+  - target: test-kind-try
+    shows: "`kind try` mends a kind, and the examples of `kind init` pass the conformance test"
+    protects: features
+    days: 60
+    paths: +folder internal/cli/{kindtr,examplekinds/}
+    maySkip: /restore$
+    parts:
+      - {name: try, minutes: 8, paths: test/e2e/kindtry_, with: {RUN: TestKindTry}}
+      - {name: examples, minutes: 20, paths: +trial, with: {RUN: 'TestKinds\b'}}
+
+  - target: test-kind-image
+    shows: an image is built from a folder with a signed repository
+    protects: features
+    days: 60
+    minutes: 6
+    paths: nodeimage/{folder,apt,internal/kindrecipe/}
+
+  - target: test-terraform
+    shows: the Terraform example is applied to an empty installation with real hosts
+    protects: features
+    days: 60
+    minutes: 12
+    paths: provider/ test/e2e/terraform_
+    check: deploy/terraform/
+
+  - target: conformance-quick
+    shows: the drivers for LXD 5.0, Incus 6.0, libvirt and own machines pass their suite against real daemons
+    protects: platforms
+    days: 14
+    minutes: 7
+    unitTests: true
+    paths: go.mod
+    check: internal/{hypervisor,machined,node/csi,devbox/lxdhost,devbox/process,testutil}/ nodeimage/kubernetes/modules/network-policy/
+    maySkip: ^Test\w*Conformance\w*/
+
+  - target: conformance
+    shows: the same, also over HTTPS, and the store on three etcd members
+    protects: platforms
+    days: 30
+    unitTests: true
+    maySkip: ^Test\w*Conformance\w*/
+    parts:
+      - {name: store, minutes: 10, paths: internal/store/, with: {PACKAGES: ./internal/store}}
+      - name: drivers
+        minutes: 18
+        paths: internal/{hypervisor,node/csi,devbox}/
+        with: {PACKAGES: ./internal/hypervisor/... ./internal/node/... ./internal/devbox/... ./nodeimage/...}
+
+  - target: kvm-short
+    shows: the node image boots in an emulated VM on libvirt, and its agent registers
+    protects: platforms
+    days: 21
+    minutes: 4
+    paths: internal/hypervisor/libvirt/ internal/node/{guest,bootstrap/}
+    check: nodeimage/machine test/kvm/{inst,kvm_}
+
+  - target: ova-short
+    shows: govmomi's importer accepts the OVA
+    protects: platforms
+    days: 21
+    minutes: 2
+    check: nodeimage/{machine,ova} test/ova/
+    maySkip: ^Test(Boot|Fork)
+
+  - target: test-machines
+    shows: Kubernetes, PostgreSQL and Swarm on plain Debian containers with `pleiad-machine`, and a worker in an emulated VM
+    protects: platforms
+    days: 30
+    paths: internal/{machined,hypervisor/machine}/ test/e2e/own{machines,system}_
+    check: cmd/pleiad-machine/ deploy/machine internal/machined/{boot/,systemd}
+    parts:
+      - {name: clusters, minutes: 15, with: {RUN: TestOwnMachines}}
+      - {name: system, minutes: 12, with: {RUN: TestOwnSystemIsLeftAlone}}
+      - {name: vm, minutes: 15, with: {RUN: TestOwnVM}}
+
+  - target: test-incus
+    shows: a Kubernetes cluster on Incus 6.0
+    protects: platforms
+    days: 30
+    minutes: 6
+    paths: internal/hypervisor/lxd internal/devbox/lxdhost/ test/incus/
+
+  - target: test-kvm
+    shows: in emulated VMs, a control plane, a worker with NFS, containers, a company's services, and the boot of the OVA's disk
+    protects: platforms
+    days: 60
+    paths: internal/hypervisor/libvirt/ nodeimage/{machine,common/} test/kvm/
+    maySkip: ^Test(LXD|Devices)
+    parts:
+      - {name: cluster, minutes: 15, with: {RUN: TestCluster|TestLXD}}
+      - {name: containers, minutes: 18, paths: internal/docker/, with: {RUN: TestContainers|TestCompanyServices}}
+      - {name: worker, minutes: 12, paths: test/e2e/workervm_, with: {RUN: TestWorkerInVM}}
+      - {name: ova, minutes: 12, paths: test/ova/, with: {RUN: TestBoot|TestFork|TestImport}}
+
+  - target: test-kinds-kvm
+    shows: each folder but Mesos in emulated VMs with control groups v2, through a power cut and the replacement of all nodes
+    protects: platforms
+    days: 90
+    paths: nodeimage/{machine,folder,common/} test/e2e/machines_
+    maySkip: /enlarge_the_disk$
+    parts:
+      - {name: postgresql, minutes: 20, paths: kinds/postgresql/, with: {KINDS: kinds/postgresql}}
+      - {name: valkey, minutes: 12, paths: kinds/valkey/, with: {KINDS: kinds/valkey}}
+      - {name: swarm, minutes: 15, paths: kinds/swarm/, with: {KINDS: kinds/swarm}}
+      - {name: nomad, minutes: 20, paths: kinds/nomad/, with: {KINDS: kinds/nomad}}
+      - {name: spark, minutes: 20, paths: kinds/spark/, with: {KINDS: kinds/spark}}
+      - {name: rabbitmq, minutes: 20, paths: examples/rabbitmq/, with: {KINDS: examples/rabbitmq}}
+      - {name: zookeeper, minutes: 15, paths: examples/zookeeper/, with: {KINDS: examples/zookeeper}}
+
+  - target: test-devices
+    shows: libvirt and VFIO pass QEMU's `edu` device to VMs, on an emulated host with an IOMMU
+    protects: platforms
+    days: 90
+    minutes: 20
+    check: internal/hypervisor/libvirt/{cards.go,passthrough,libvirttest/emulated} internal/testutil/borrowed/ test/kvm/devices_
+
+  - target: test-openstack
+    shows: the driver against OpenStack Zed with fake servers, and the boot of one emulated node
+    protects: platforms
+    days: 60
+    minutes: 20
+    paths: +drivers
+    check: test/{lab,openstack}/ internal/hypervisor/{cloudkit,openstack}/
+    maySkip: /conformance/
+
+  - target: test-ec2
+    shows: the driver against moto 5.1, Kubernetes and Swarm in containers behind it, and the boot of one emulated node
+    protects: platforms
+    days: 60
+    paths: +drivers
+    check: test/{ec2,lab,lxdimage}/ internal/{hypervisor/ec2/,node/ec2,control/cluster/endpoints/}
+    maySkip: /conformance/
+    parts:
+      - {name: driver, minutes: 15, with: {RUN: TestDriver|TestNodeBoots}}
+      - {name: clusters, minutes: 18, with: {RUN: TestClusters|TestSwarm}}
+
+  - target: test-ironic
+    shows: the driver against Ironic 21.4 with fake hardware, and the deployment of one emulated machine
+    protects: platforms
+    days: 60
+    paths: +drivers
+    check: test/{ironic,lab}/ internal/hypervisor/{cloudkit,ironic}/
+    maySkip: /conformance/
+    parts:
+      - {name: driver, minutes: 10, with: {RUN: TestDriver}}
+      - {name: deployment, minutes: 20, with: {SKIP: TestDriver}}
+
+  - target: test-providers
+    shows: the manual's recipes for sign-in, against Samba 4.17 and Dex
+    protects: platforms
+    days: 90
+    paths: internal/idp/
+    parts:
+      - {name: samba, minutes: 4, with: {SKIP: Dex}}
+      - {name: dex, minutes: 2, with: {SKIP: Samba}}
+
+  - target: conformance-kubernetes
+    shows: "[Kubernetes' conformance tests](#kubernetes)"
+    protects: platforms
+    days: 90
+    paths: nodeimage/kubernetes/{files,modules,versions} internal/kind/kubernetes/ test/conformance/
+    parts:
+      - {name: api, minutes: 12, with: {FOCUS: '\[sig-api'}}
+      - {name: apps, minutes: 15, with: {FOCUS: '\[sig-a([^p]|p[^i])'}}
+      - {name: nodes, minutes: 15, with: {FOCUS: '\[sig-[b-r]'}}
+      - {name: others, minutes: 15, with: {FOCUS: '\[sig-[^a-r]'}}
+
+  - target: test-mesos
+    shows: Mesos from an operator's package passes the conformance test of kinds
+    protects: platforms
+    days: 90
+    minutes: 20
+    needs: MESOS
+    paths: kinds/mesos/
+    maySkip: /restore$
