@@ -22,7 +22,7 @@ func check(t *testing.T, err error) {
 
 const queueKind = `type: QUEUE
 endpoint: {scheme: tcp, port: 5672}
-roles: [{name: broker, group: controlPlane, count: 1, ready: queuectl ping}]
+roles: [{name: broker, group: controlPlane, count: 1, ports: ["5672"], ready: queuectl ping}]
 access:
   env: {QUEUE_URL: "{{.Cluster.URL}}"}
   example: queuectl ping
