@@ -174,7 +174,7 @@ devbox-down: ## remove the devbox
 # The parts of `make test`, each with its budget in seconds on two cores with warm caches. Together
 # they have 25 minutes. A part with "&" uses the CPU while the next ones wait. lint must start after
 # web-quick, which rebuilds the page that lint verifies.
-QUICK_TESTS := packages:5 build:15 'images&' unit:600 web-quick:120 images:60 'lint&' e2e-quick:600 lint:100
+QUICK_TESTS := packages:5 build:15 'images&' unit:720 web-quick:120 images:60 'lint&' e2e-quick:480 lint:100
 SLOW_TESTS := $(shell sed -n 's/^  - target: //p' test/targets.yaml)
 
 .PHONY: check
@@ -232,8 +232,8 @@ PURE := ./internal/input/... ./internal/model/... ./internal/quota/... \
 CONTROL := ./internal/control
 
 # These parts of CONFORMANCE are slow with the race detector: the packages whose hosts are simulated, and
-# the store's tests with much data. unit runs them without it, and conformance with it.
-SIMULATED := ./internal/hypervisor/ec2 ./internal/hypervisor/vsphere ./internal/devbox
+# the store's tests with much data. unit or conformance-quick runs them without it, and conformance with it.
+SIMULATED := ./internal/hypervisor/ec2 ./internal/hypervisor/vsphere
 LARGE_STORES := ^Test(UpgradeOfRelease|LimitsAreMeasured|OpenRepeatsEach.*|LargeUpdate.*|NestKeeps.*|TooLarge|.*FullStore.*|StoreFull.*|CrowdedStore.*)$$
 
 # Other tests cover these: the suite also uses HTTPS on Incus, the store's suite also runs on three etcd
@@ -245,7 +245,7 @@ REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|$(LARGE_STORE
 HEAVY := ./cmd/pleiad ./internal/cli ./internal/api ./internal/api/compat ./internal/imagefile ./internal/manual \
   ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
 
-PLAIN := $(CONTROL) $(PURE) $(SIMULATED) ./test/photon ./test/files ./test/uplink
+PLAIN := $(CONTROL) $(PURE) ./internal/devbox ./test/photon ./test/files ./test/uplink
 RACED = $(filter-out $(call list,$(PLAIN) $(HEAVY) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
 # These tests read the repository through other programs, which Go's test cache does not see.
 UNCACHED := ./test/house ./test/manual ./test/released ./test/schedule

@@ -22,9 +22,10 @@ web-test: webserver ## test the web page in Chromium
 # These tests mostly wait, so four can share two cores. Go's test cache does not see the daemons:
 # after an upgrade of one, run conformance.
 .PHONY: conformance-quick
-conformance-quick: go ## like conformance, without the repeated cases
+conformance-quick: go ## like conformance, without the repeated cases and those that unit has
 	@hack/install test run lxd incus image kvm
-	@$(call on,$(RACE) -p 4 -timeout 20m -skip '$(REPEATED)',$(filter-out $(call list,$(SIMULATED)),$(call list,$(CONFORMANCE))))
+	@$(call on,$(RACE) -p 4 -timeout 20m -skip '$(REPEATED)',$(filter-out $(call list,$(SIMULATED) ./internal/devbox ./internal/store),$(call list,$(CONFORMANCE))))
+	@$(call on,$(TEST) -parallel 8,$(call list,$(SIMULATED)))
 
 .PHONY: conformance
 conformance: go ## test the store and the drivers against real etcd, LXD and libvirt daemons

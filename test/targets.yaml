@@ -186,6 +186,7 @@ targets:
     protects: installation
     days: 30
     paths: go.mod Makefile hack/{build,fresh,install}
+    maySkip: it_grows_and_shrinks
     parts:
       - {name: devbox, minutes: 10, paths: hack/devbox internal/devbox/ test/install/devbox.sh}
       - {name: kubernetes, minutes: 40, paths: hack/devbox internal/devbox/ test/install/devbox.sh}
@@ -257,7 +258,6 @@ targets:
     shows: the [scenarios](../develop/testing.md#scenarios-on-real-clusters) that `make test` leaves out, such as add-ons, Swarm and containers
     protects: features
     days: 21
-    maySkip: it_grows_and_shrinks
     parts:
       - name: add-ons
         minutes: 9
@@ -344,10 +344,10 @@ targets:
     check: deploy/terraform/
 
   - target: conformance-quick
-    shows: the drivers for LXD 5.0, Incus 6.0, libvirt and own machines pass their suite against real daemons
+    shows: the drivers for LXD 5.0, Incus 6.0, libvirt and own machines pass their suite against real daemons, and those for vSphere and EC2 against simulators
     protects: platforms
     days: 14
-    minutes: 7
+    minutes: 9
     unitTests: true
     paths: go.mod
     check: internal/{hypervisor,machined,node/csi,devbox/lxdhost,devbox/process,testutil}/ nodeimage/kubernetes/modules/network-policy/

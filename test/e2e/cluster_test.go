@@ -249,7 +249,7 @@ func testService(t *testing.T, b *box, vms []model.VM) {
 
 // testResize adds a worker, and then removes one whose pods must move to another node.
 func testResize(t *testing.T, b *box) {
-	skipIfQuick(t) // the tour resizes a cluster too
+	skipIfQuick(t) // node pools grow and shrink too
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "3")
 	nodes := func() []string {
 		return strings.Fields(b.kube(t, "demo", "get", "nodes", "-o",

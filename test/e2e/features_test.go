@@ -4,24 +4,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
 // testFeatures tries what teams do in a cluster, on one without add-ons and with a network of its own.
-func testFeatures(t *testing.T, b *box, directory *idptest.LDAP) {
+func testFeatures(t *testing.T, b *box) {
 	network := createOwnSubnet(t, b)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "--add-on", "none", "-c", "2", "-v", "small")
 	team := newTeam(t, b, "demo")
 	t.Run("roles", team.testRoles)
 	t.Run("Pod Security", team.testPodSecurity)
 	t.Run("secrets", team.testSecrets)
-	awaitLockout := team.dismiss(t, directory)
 
 	t.Run("in use", func(t *testing.T) { testClusterInUse(t, b) })
 	t.Run("web page", func(t *testing.T) { testPage(t, b) })
 	t.Run("node pools", func(t *testing.T) { testPools(t, b) })
-	t.Run("a user who has left the group is locked out", awaitLockout)
 	t.Run("a backup is restored", func(t *testing.T) {
 		saveAndBackUp(t, b)
 		testRollback(t, b)

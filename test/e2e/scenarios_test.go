@@ -9,8 +9,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/pleiad/pleiad/internal/idp/idptest"
 )
 
 var (
@@ -39,8 +37,7 @@ type round struct{ web, lab []scenario }
 // vSphereScenario has its own server and hosts, so it runs next to all rounds.
 const vSphereScenario = "vsphere"
 
-func rounds(directory *idptest.LDAP) []round {
-	features := func(t *testing.T, b *box) { testFeatures(t, b, directory) }
+func rounds() []round {
 	return []round{
 		// This one needs empty hosts, and kills the server.
 		{web: []scenario{{"installation", testInstallation}}},
@@ -57,7 +54,7 @@ func rounds(directory *idptest.LDAP) []round {
 		// Any cluster would take its spare nodes.
 		{web: []scenario{{"spares", testSpares}}},
 		{
-			web: []scenario{{"features", features}, {"add-ons", testAddOnsBriefly}},
+			web: []scenario{{"features", testFeatures}, {"add-ons", testAddOnsBriefly}},
 			lab: []scenario{
 				{"lifecycle", testLifecycle}, {"nodes", testNodes}, {"shared-etcd", testSharedEtcdBriefly},
 				{"backups", testWarmClusterAndBackups},
@@ -73,8 +70,8 @@ func TestScenarios(t *testing.T) {
 	if !*quick {
 		t.Skip("the long tests include its steps: run it with `make e2e-quick`")
 	}
-	directory, providers := startDirectory(t)
-	all := rounds(directory)
+	_, providers := startDirectory(t)
+	all := rounds()
 	checkScenarioNames(t, all)
 	var background sync.WaitGroup
 	defer background.Wait()

@@ -3,7 +3,6 @@ package disks
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
@@ -84,15 +83,7 @@ func (s *Service) Create(ctx context.Context, d *model.Disk, where placement.Nod
 
 // reserve stores a new disk, and takes its quota and its space.
 func (s *Service) reserve(tx *store.Tx, d model.Disk, places []placement.Placement) error {
-	p, err := store.Lookup(tx, store.Projects, d.ProjectID, model.CodeProjectNotFound)
-	if err != nil {
-		return err
-	}
-	cost, err := costOf(tx, d.Flavor, d.CapacityGB)
-	if err != nil {
-		return err
-	}
-	if err := ledger.ReserveQuota(p, cost); err != nil {
+	if err := charge(tx, &d); err != nil {
 		return err
 	}
 	if err := s.Ledger.TakeCapacity(tx, places); err != nil {
@@ -102,12 +93,31 @@ func (s *Service) reserve(tx *store.Tx, d model.Disk, places []placement.Placeme
 	if err != nil {
 		return err
 	}
-	d.Cost = cost.Lines()
 	d.SetPlace(model.DiskPlace{Host: host.Title(), HostID: host.ID, Datastore: places[0].Datastore, Volume: d.ID})
 	if err := cmp.Or(checkCluster(tx, &d), checkSource(tx, &d)); err != nil {
 		return err
 	}
-	return errors.Join(store.Disks.Put(tx, &d), store.Projects.Put(tx, p))
+
+	return store.Disks.Put(tx, &d)
+}
+
+// charge takes a disk's cost from the quota of its project. The caller stores the disk.
+func charge(tx *store.Tx, d *model.Disk) error {
+	p, err := store.Lookup(tx, store.Projects, d.ProjectID, model.CodeProjectNotFound)
+	if err != nil {
+		return err
+	}
+
+	cost, err := costOf(tx, d.Flavor, d.CapacityGB)
+	if err != nil {
+		return err
+	}
+	if err := ledger.ReserveQuota(p, cost); err != nil {
+		return err
+	}
+	d.Cost = cost.Lines()
+
+	return store.Projects.Put(tx, p)
 }
 
 func costOf(r store.Reader, flavor string, capacityGB int) (quota.Set, error) {

@@ -99,20 +99,12 @@ func TakeBack(tx *store.Tx, d *model.Disk) error {
 		return nil
 	}
 
-	p, err := store.Lookup(tx, store.Projects, d.ProjectID, model.CodeProjectNotFound)
-	if err != nil {
+	if err := charge(tx, d); err != nil {
 		return err
 	}
-	cost, err := costOf(tx, d.Flavor, d.CapacityGB)
-	if err != nil {
-		return err
-	}
-	if err := ledger.ReserveQuota(p, cost); err != nil {
-		return err
-	}
+	d.SetAsideUntil = 0
 
-	d.Cost, d.SetAsideUntil = cost.Lines(), 0
-	return store.Projects.Put(tx, p)
+	return nil
 }
 
 // hasExpired reports whether a disk that was set aside has had its time, or has gone with its host.
