@@ -250,18 +250,19 @@ RACED = $(filter-out $(call list,$(PLAIN) $(HEAVY) $(CONFORMANCE)),$(call list,.
 # These tests read the repository through other programs, which Go's test cache does not see.
 UNCACHED := ./test/house ./test/manual ./test/released ./test/schedule
 
-.PHONY: unit unit-plain unit-race unit-uncached unit-stores
+.PHONY: unit unit-plain unit-race unit-uncached unit-store unit-large-stores
 unit: go ## run the unit tests
 	@hack/install test image
-	+@$(EACH) --jobs=2 --output-sync=target unit-race unit-plain unit-stores unit-uncached
+	+@$(EACH) --jobs=2 --output-sync=target unit-race unit-plain unit-store unit-uncached unit-large-stores
 unit-plain:
 	@$(call on,$(TEST) -parallel 8,$(call list,$(PLAIN) $(HEAVY)))
 unit-race:
 	@$(call on,$(RACE) -short,$(RACED))
 unit-uncached:
 	@$(call on,$(TEST) -count=1 -parallel 8,$(call list,$(UNCACHED)))
-unit-stores:
+unit-large-stores:
 	@$(call on,$(TEST) -run '$(or $(RUN),Release|$(LARGE_STORES))',$(call list,./internal/store))
+unit-store:
 	@$(call on,$(RACE) -skip '$(REPEATED)',$(call list,./internal/store))
 
 .PHONY: unit-repeat

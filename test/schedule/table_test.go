@@ -92,7 +92,7 @@ func TestEverySlowTestIsSelected(t *testing.T) {
 	words := regexp.MustCompile(`[\w-]+`).FindAllString(selections, -1)
 
 	for pattern, source := range map[string]string{
-		`(?m)^func (Test\w+)\(t `:                      readAll(t, "test/e2e/*_test.go", "test/kvm/*_test.go", "test/ec2/*_test.go"),
+		`(?m)^func (Test\w+)\(t `:             readAll(t, "test/e2e/*_test.go", "test/kvm/*_test.go", "test/ec2/*_test.go"),
 		`\{"([a-z-]+)", (?:test|kindBriefly)`: readAll(t, "test/e2e/scenarios_test.go"),
 	} {
 		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(source, -1) {
