@@ -25,7 +25,11 @@ func TestServerUpgradeMendsPostgreSQL(t *testing.T) {
 	d.shape = map[string]int{"server": 3, "replica": 1}
 	d.create(t)
 
+	// A backup begins once the write-ahead log has a new record. An idle database writes one only every 15 seconds.
+	write := func() { d.client.write(t, "between-backups") }
+
 	for taken := 0; ; taken++ {
+		write()
 		_, problem, err := b.try(t, 5*time.Minute, "cluster", "backup", "create", d.name)
 		if err != nil && strings.Contains(problem, "max_replication_slots") {
 			t.Logf("v0.6.0 has taken %d backups", taken)
@@ -44,6 +48,7 @@ func TestServerUpgradeMendsPostgreSQL(t *testing.T) {
 
 	b.run(t, time.Minute, "cluster", "backup", "schedule", d.name, "--on")
 	for range 69 {
+		write()
 		b.run(t, 5*time.Minute, "cluster", "backup", "create", d.name)
 	}
 	d.checkNoBackupSlot(t)
