@@ -66,8 +66,9 @@ type Options struct {
 const DefaultDir = "/var/lib/pleiad/devbox"
 
 // poolSize is the size limit of each host's storage pool in bytes. The file that backs the
-// pool is sparse, and nodes share most of their blocks with their image.
-const poolSize = 100 << 30
+// pool is sparse, and nodes share most of their blocks with their image. Clusters reserve their whole
+// disks, so it must hold all that the project's quota allows.
+const poolSize = 500 << 30
 
 // state is stored by Up for the next Up, for Env and for Down.
 type state struct {
