@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind/declared"
@@ -25,8 +24,8 @@ type nodeImage struct {
 	example string
 }
 
-// imageName matches the names that a devbox gives to images.
-var imageName = regexp.MustCompile(`-[0-9a-f]{8}$`)
+// nameSuffix ends the name of an image that a devbox has uploaded. It is the start of the image's checksum.
+func nameSuffix(sum string) string { return fmt.Sprintf("-%.8s", sum) }
 
 func readImage(name string) (nodeImage, error) {
 	path, err := filepath.Abs(name)
@@ -55,7 +54,7 @@ func readImage(name string) (nodeImage, error) {
 	if image.sum, err = fileSum(path); err != nil {
 		return nodeImage{}, err
 	}
-	image.Name = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) + "-" + image.sum[:8]
+	image.Name = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) + nameSuffix(image.sum)
 
 	return image, nil
 }

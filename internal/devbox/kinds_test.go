@@ -59,7 +59,7 @@ func TestASecondTypeLeavesTheFirstAlone(t *testing.T) {
 	s := newSite(t)
 	s.Cluster = ""
 	check(t, s.tryUp())
-	check(t, s.quiet(t.Context(), io.Discard, "-n", "image", "create", queueImage(t, "a user's"), "--name", "mine"))
+	check(t, s.quiet(t.Context(), io.Discard, "-n", "image", "create", queueImage(t, "a user's"), "--name", "mine-20270103"))
 
 	kubernetes := s.Image
 	for _, build := range []string{"first", "second"} {
@@ -71,7 +71,7 @@ func TestASecondTypeLeavesTheFirstAlone(t *testing.T) {
 	check(t, err)
 	second, err := readImage(s.Image)
 	check(t, err)
-	if len(images) != 3 || !images.has("name", "mine") || !images.has("name", second.Name) {
+	if len(images) != 3 || !images.has("name", "mine-20270103") || !images.has("name", second.Name) {
 		t.Errorf("got the images %v, want Kubernetes, the user's, and the second build", images)
 	}
 

@@ -149,7 +149,8 @@ func (o *Options) deleteOldImages(ctx context.Context, current nodeImage, curren
 
 	for _, img := range images {
 		sameType := img.Node != nil && img.Node.ClusterType == current.Type
-		if !sameType || !imageName.MatchString(img.Name) || img.ID == currentID {
+		ours := strings.HasSuffix(img.Name, nameSuffix(img.SHA256))
+		if !sameType || !ours || img.ID == currentID {
 			continue
 		}
 
