@@ -1,19 +1,17 @@
 #!/bin/sh
 # Runs the program with this link's name from a node image, which is unpacked next to the script.
-# The program sees the working directory, the home directory and the devbox. Its mounts end with it.
+# The program sees the working directory, the home directory and the devbox. The mounts must stay in
+# their own namespace, because "devbox down" deletes all that it finds below the devbox.
 set -eu
 
 here=$(dirname "$(readlink -f "$0")")
-if [ "${1-}" != --in-own-mounts ]; then
-	exec unshare --mount "$0" --in-own-mounts "$@"
-fi
+
+# shellcheck disable=SC2016 # the inner shell expands these
+exec unshare --mount sh -euc '
+root=$1/root devbox=${1%/clients/*}
 shift
 
-root=$here/root
-for dir in /dev /proc /tmp; do
-	mount --rbind "$dir" "$root$dir"
-done
-for dir in "${HOME:-/root}" "${XDG_CACHE_HOME:-}" "${here%/clients/*}"; do
+for dir in /dev /proc /tmp "${HOME:-/root}" "${XDG_CACHE_HOME:-}" "$devbox"; do
 	if [ -d "$dir" ] && [ "$dir" != / ]; then
 		mkdir -p "$root$dir"
 		mount --rbind "$dir" "$root$dir"
@@ -24,4 +22,5 @@ cp /etc/hosts "$root/etc/hosts"
 
 unshare=$(command -v unshare)
 PATH=/usr/local/bin:/usr/bin:/usr/sbin
-exec "$unshare" --root "$root" --wd /mnt "${0##*/}" "$@"
+exec "$unshare" --root "$root" --wd /mnt "$@"
+' sh "$here" "${0##*/}" "$@"

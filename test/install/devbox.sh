@@ -1,7 +1,13 @@
 #!/bin/bash
 # Follows the README's first command with the variables in the arguments, and then the line that it
-# prints for using the cluster. The devbox has its own bridge, so it can run beside a developer's.
+# prints for using the cluster. It runs in the container of hack/fresh. That shares the machine's network,
+# so its devbox has another bridge than a developer's.
 set -euo pipefail
+
+if [ -e /var/lib/pleiad/devbox ]; then
+  echo "$0 would delete this machine's devbox; run: make test-fresh/devbox" >&2
+  exit 1
+fi
 
 readonly bridge=plfresh network=100.64.112
 log=$(mktemp)
