@@ -26,7 +26,7 @@ export PLEIAD_SERVER_CONFIG := /dev/null
 
 KUBERNETES := v1.37.1
 IMAGE := dist/kubernetes-$(KUBERNETES).tar
-# The same image without add-ons, which saves `make test` a third of the compiling.
+# The same image without add-ons, which `make test` does not have the time to compile.
 CORE_IMAGE := dist/kubernetes-$(KUBERNETES)-core.tar
 # The same image with disks for VMs. It is four times as large, so LXD's tests do not use it.
 MACHINE_IMAGE := dist/kubernetes-$(KUBERNETES)-all.tar

@@ -67,7 +67,7 @@ const DefaultDir = "/var/lib/pleiad/devbox"
 
 // poolSize is the size limit of each host's storage pool in bytes. The file that backs the
 // pool is sparse, and nodes share most of their blocks with their image. Clusters reserve their whole
-// disks, so it must hold all that the project's quota allows.
+// disks in it, so it is far larger than what they write.
 const poolSize = 500 << 30
 
 // state is stored by Up for the next Up, for Env and for Down.
