@@ -115,8 +115,7 @@ func TestLinkRefusesMisuse(t *testing.T) {
 		t.Errorf("with %d links: got status %d, want 429", most, status)
 	}
 	for i, sent := range [][]byte{[]byte("GET /v1/tenants"), bytes.Repeat([]byte{wire.Beat}, 10_000)} {
-		_, err := open[i].Write(sent)
-		check(t, err)
+		_, _ = open[i].Write(sent)                             // fails if the server closes the link before the last TLS record
 		if got, _ := io.ReadAll(open[i]); len(got) >= 10_000 { // returns when the server has closed the link
 			t.Errorf("got %d answers to %.10q, want the link closed early", len(got), sent)
 		}
