@@ -140,8 +140,11 @@ test-providers: ## sign in at a real Samba domain controller, and at the Dex in 
 	@hack/install go test samba
 	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' $(CONTROL)
 
+# These need no add-ons, so they take the image that `make test` has built.
+test-essentials test-kinds test-kinds-kvm test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
+
 .PHONY: test-kinds
-test-kinds: image kind-images ## take a cluster of each folder in KINDS through its life
+test-kinds: core-image kind-images ## take a cluster of each folder in KINDS through its life
 	@hack/install run lxd test
 	$(E2E) -run '$(or $(RUN),TestKinds)' -kinds '$(abspath $(KINDS))'
 
@@ -158,13 +161,13 @@ test-lost-quorum: ## recover Kubernetes and each folder in KINDS from a survivor
 	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestLostQuorum)'
 
 .PHONY: test-kinds-kvm
-test-kinds-kvm: image ## run each folder in KINDS in emulated virtual machines
+test-kinds-kvm: core-image ## run each folder in KINDS in emulated virtual machines
 	@hack/install run lxd test disk kvm
 	$(MAKE) --no-print-directory --old-file=build kind-images KIND_IMAGES=dist/kvm IMAGE_FLAGS='--format lxd,qcow2 $(IMAGE_FLAGS)'
 	$(E2E) -run '$(or $(RUN),TestKindsInVMs)' -machines -kinds '$(abspath $(KINDS))' -kind-images $(CURDIR)/dist/kvm
 
 .PHONY: test-essentials
-test-essentials: image ## delete what Pleiad relies on in real clusters
+test-essentials: core-image ## delete what Pleiad relies on in real clusters
 	@hack/install run lxd test
 	$(call kind_images,kinds/nomad kinds/postgresql)
 	$(E2E) -run '$(or $(RUN),TestEssentials)' -essentials
@@ -182,8 +185,10 @@ test-databases: image ## fill, damage and cut off real PostgreSQL and Valkey clu
 	$(E2E) -run '$(or $(RUN),TestDatabases)' -databases
 
 .PHONY: test-recovery
-test-recovery: ## restore a real PostgreSQL to points in time, and from an S3 server after Pleiad is lost
-	$(MAKE) --no-print-directory test-databases RUN='$(or $(RUN),TestRecovery)'
+test-recovery: core-image ## restore a real PostgreSQL to points in time, and from an S3 server after Pleiad is lost
+	@hack/install run lxd test
+	$(call kind_images,kinds/postgresql)
+	$(E2E) -run '$(or $(RUN),TestRecovery)' -databases
 
 .PHONY: test-mesos
 test-mesos: ## like test-kinds for Mesos, with the Debian package MESOS
@@ -197,12 +202,13 @@ test-template: image ## test a cluster from a Debian system with the node packag
 	$(E2E) -run TestOwnTemplate
 
 .PHONY: test-machines
-test-machines: image swarm-image ## run clusters on plain Debian containers and a VM that have the package pleiad-machine
+test-machines: export PLEIAD_IMAGE_CACHE = $(CACHE)
+test-machines: core-image swarm-image ## run clusters on plain Debian containers and a VM that have the package pleiad-machine
 	@hack/install run lxd test release kvm
 	$(call kind_images,kinds/postgresql)
 	rm -rf bin/machines
 	DIST=bin/machines PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release
-	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachines|TestOwnSystem|TestOwnVM)'
+	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachine|TestOwnSystem|TestOwnVM)'
 
 .PHONY: test-kind-image
 test-kind-image: ## build an image from a folder with a signed repository, and look into it
@@ -224,7 +230,7 @@ test-upstream: image ## build an image from local mirrors of upstream without Go
 
 .PHONY: test-server-upgrade
 test-server-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
-test-server-upgrade: build ## upgrade the last release's server under running clusters
+test-server-upgrade: core-image ## upgrade the last release's server under running clusters
 	@hack/install image run lxd test
 	$(E2E) -run '$(or $(RUN),TestServerUpgrade)'
 

@@ -79,7 +79,7 @@ targets:
     shows: a new server leaves the last release's Kubernetes and swarm alone, and mends the PostgreSQL of v0.6.0
     protects: upgrades
     days: 14
-    paths: internal/{store,plan}/ test/e2e/serverupgrade_
+    paths: internal/{store,plan}/ test/e2e/{serverupgrade,release}_
     parts:
       - {name: clusters, minutes: 10, paths: +kubernetes +folder kinds/swarm/, with: {RUN: 'TestServerUpgrade\b'}}
       - name: mends
@@ -391,6 +391,7 @@ targets:
     parts:
       - {name: clusters, minutes: 15, with: {RUN: TestOwnMachines}}
       - {name: system, minutes: 12, with: {RUN: TestOwnSystemIsLeftAlone}}
+      - {name: upgrade, minutes: 8, paths: internal/kind/firewall/, with: {RUN: TestOwnMachineOfV060}}
       - {name: vm, minutes: 15, with: {RUN: TestOwnVM}}
 
   - target: test-incus

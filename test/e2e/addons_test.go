@@ -21,7 +21,7 @@ func TestAddOns(t *testing.T) {
 	if dir != "" {
 		b = attach(t, dir)
 	} else {
-		b = newBox(t, 4)
+		b = newBox(t)
 		b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small")
 		b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "demo")
 	}

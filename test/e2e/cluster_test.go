@@ -21,7 +21,7 @@ func TestCluster(t *testing.T) {
 	skipIfQuick(t)
 	t.Parallel()
 	directory, providers := startDirectory(t)
-	b := newBox(t, 0, "--identity-providers", providers, "--certificate-validity", certificateValidity.String())
+	b := newBox(t, "--identity-providers", providers, "--certificate-validity", certificateValidity.String())
 
 	t.Run("bringing it up again changes nothing", func(t *testing.T) {
 		before := get[[]model.Task](t, b, "task", "list")

@@ -20,7 +20,7 @@ import (
 // host is evacuated, the control plane shrinks, and all nodes move to another image.
 func TestControlPlane(t *testing.T) {
 	skipIfQuick(t)
-	b := newBox(t, 1)
+	b := newBox(t)
 	t.Run("a server refuses containers on its machine", func(t *testing.T) { testServerOnHost(t, b) })
 	t.Run("hosts of another tenant are refused", func(t *testing.T) { testForeignHosts(t, b) })
 	network := createOwnSubnet(t, b)

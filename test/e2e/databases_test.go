@@ -27,7 +27,7 @@ type mishap struct {
 
 // TestDatabases checks that a database comes back from each mishap or change with all acknowledged writes.
 func TestDatabases(t *testing.T) {
-	b := databaseBox(t, 13)
+	b := databaseBox(t)
 	for _, c := range []struct {
 		kind              string
 		servers, replicas int
@@ -62,7 +62,7 @@ func TestDatabases(t *testing.T) {
 	}
 }
 
-func databaseBox(t *testing.T, number int) *box {
+func databaseBox(t *testing.T) *box {
 	t.Helper()
 	if !*databases {
 		t.Skip("run it with `make test-databases`")
@@ -70,7 +70,7 @@ func databaseBox(t *testing.T, number int) *box {
 	if *runningBox != "" {
 		return &box{pleiad: env(t, "PLEIAD"), dir: *runningBox}
 	}
-	return newBox(t, number)
+	return newBox(t)
 }
 
 func goThrough(t *testing.T, b *box, name, kind string, shape map[string]int, mishaps []mishap) {

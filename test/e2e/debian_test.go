@@ -20,7 +20,7 @@ import (
 func TestUpgradeUnderLoad(t *testing.T) {
 	newer := env(t, "PLEIAD_NODE_IMAGE")
 	t.Setenv("PLEIAD_NODE_IMAGE", buildOnDebian12(t, "kubernetes", "--version", "v1.36.3"))
-	b := newBox(t, 14)
+	b := newBox(t)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small")
 	b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "demo")
 	checkNodesRun(t, b, "v1.36.3 Debian GNU/Linux 12")
@@ -97,7 +97,7 @@ func checkNodesRun(t *testing.T, b *box, want string) {
 
 // TestUpgradeOfKinds moves the smallest cluster of each kind to its image of today, while a client writes.
 func TestUpgradeOfKinds(t *testing.T) {
-	b := kindBox(t, 13)
+	b := kindBox(t)
 	for _, folder := range strings.Fields(*kindFolders) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			k := newKindTrial(t, b, folder)

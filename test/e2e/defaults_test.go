@@ -33,7 +33,7 @@ const (
 // TestNodeDefaults checks that a node protects itself from its pods, and its pods from a shutdown.
 func TestNodeDefaults(t *testing.T) {
 	skipIfQuick(t)
-	b := newBox(t, 5)
+	b := newBox(t)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "--add-on", "none", "-c", "1")
 
 	t.Run("a pod that takes all memory at once is stopped", func(t *testing.T) {

@@ -27,9 +27,7 @@ import (
 type box struct {
 	dir, pleiad, image, swarmImage string
 
-	bridge  string
-	address netip.Prefix // of the bridge
-	port    int
+	site
 
 	serverFlags []string
 	// config is the context file of a user. It is empty for the administrator.
@@ -46,13 +44,12 @@ func env(t *testing.T, name string) string {
 	return v
 }
 
-// newBox starts a server with two hosts, an image, a subnet and a project. Boxes with
-// different numbers can run at the same time.
-func newBox(t *testing.T, number int, serverFlags ...string) *box {
+// newBox starts a server with two hosts, an image, a subnet and a project.
+func newBox(t *testing.T, serverFlags ...string) *box {
 	t.Helper()
 	b := &box{
 		pleiad: env(t, "PLEIAD"), image: env(t, "PLEIAD_NODE_IMAGE"), swarmImage: env(t, "PLEIAD_SWARM_IMAGE"),
-		bridge: fmt.Sprintf("ple2e%d", number), address: netip.MustParsePrefix(fmt.Sprintf("100.64.%d.1/24", 40+2*number)), port: 19443 + 100*number,
+		site: claimSite(t),
 	}
 	b.removeLeftovers(t)
 	b.dir = filepath.Join(fastDir(t), "box")

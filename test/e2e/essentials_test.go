@@ -15,7 +15,7 @@ func TestEssentials(t *testing.T) {
 	if !*essentials {
 		t.Skip("run it with `make test-essentials`")
 	}
-	b := newBox(t, 17)
+	b := newBox(t)
 	for name, test := range map[string]func(*testing.T, *box){"kubernetes": deleteInKubernetes, "nomad": deleteInNomad, "postgresql": deleteInPostgreSQL} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

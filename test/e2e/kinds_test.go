@@ -26,7 +26,7 @@ const kindCertificateValidity = 5 * time.Minute
 
 // TestKinds is the conformance test of kinds. It knows a kind only by its folder.
 func TestKinds(t *testing.T) {
-	b := kindBox(t, 11)
+	b := kindBox(t)
 	for _, folder := range strings.Fields(*kindFolders) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			k := newKindTrial(t, b, folder)
@@ -40,7 +40,7 @@ func TestKinds(t *testing.T) {
 
 // TestKindsRenewCertificates uses a cluster of each kind after its first certificates have expired.
 func TestKindsRenewCertificates(t *testing.T) {
-	b := kindBox(t, 12, "--certificate-validity", kindCertificateValidity.String())
+	b := kindBox(t, "--certificate-validity", kindCertificateValidity.String())
 	for _, folder := range strings.Fields(*kindFolders) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			t.Parallel()
@@ -50,7 +50,7 @@ func TestKindsRenewCertificates(t *testing.T) {
 	}
 }
 
-func kindBox(t *testing.T, number int, serverFlags ...string) *box {
+func kindBox(t *testing.T, serverFlags ...string) *box {
 	t.Helper()
 	if *kindFolders == "" {
 		t.Skip("run it with `make test-kinds`")
@@ -58,7 +58,7 @@ func kindBox(t *testing.T, number int, serverFlags ...string) *box {
 	if *runningBox != "" {
 		return &box{pleiad: env(t, "PLEIAD"), dir: *runningBox}
 	}
-	return newBox(t, number, serverFlags...)
+	return newBox(t, serverFlags...)
 }
 
 // kindBriefly returns a scenario that creates a cluster of a shipped kind, uses it, and deletes it.

@@ -13,7 +13,7 @@ import (
 
 // TestKindTry follows an author from a kind that fails to one that works.
 func TestKindTry(t *testing.T) {
-	b, dir := kindBox(t, 11), filepath.Join(t.TempDir(), "store")
+	b, dir := kindBox(t), filepath.Join(t.TempDir(), "store")
 	b.run(t, time.Minute, "kind", "init", dir, "--example", "etcd")
 	file := filepath.Join(dir, "kind.yaml")
 	working := string(must(os.ReadFile(file)))

@@ -28,7 +28,7 @@ func newLab(t *testing.T) lab {
 	t.Helper()
 	b := &box{
 		pleiad: env(t, "PLEIAD"), image: env(t, "PLEIAD_MACHINE_IMAGE"), dir: must(os.MkdirTemp("/var/tmp", "pl")),
-		bridge: "ple2evc", address: netip.MustParsePrefix("100.64.46.1/24"), port: 19743,
+		site: site{bridge: "ple2evc", address: netip.MustParsePrefix("100.64.46.1/24"), port: 19743},
 	}
 	t.Cleanup(func() { check(t, os.RemoveAll(b.dir)) })
 	check(t, os.Chmod(b.dir, 0o711)) // containers must reach their files

@@ -29,7 +29,7 @@ func TestKindsInVMs(t *testing.T) {
 	if !*machines {
 		t.Skip("run it with `make test-kinds-kvm`")
 	}
-	b := newBox(t, 15)
+	b := newBox(t)
 	host := addEmulatedHost(t, b)
 	for _, folder := range strings.Fields(*kindFolders) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {

@@ -17,11 +17,12 @@ const (
 // TestServerUpgradeMendsPostgreSQL lets v0.6.0 take backups until its leaked slots stop them. Today's server must take
 // more than there are slots, with the same nodes and without a restart of the database.
 func TestServerUpgradeMendsPostgreSQL(t *testing.T) {
-	const v060, maxSlots = "05a1d57", 64
-	old := buildRelease(t, v060)
-	today := env(t, "PLEIAD")
-	b := old.newBox(t)
-	d := database{newKindTrialOf(t, b, "../../kinds/postgresql", old.image(t, "postgresql"))}
+	const maxSlots = 64
+	old, today := openRelease(t, v060), env(t, "PLEIAD")
+	image := old.image(t, "postgresql")
+	old.use(t)
+	b := newBox(t)
+	d := database{newKindTrialOf(t, b, "../../kinds/postgresql", image)}
 	d.shape = map[string]int{"server": 3, "replica": 1}
 	d.create(t)
 

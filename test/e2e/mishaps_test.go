@@ -16,7 +16,7 @@ const noticeWithin = 90 * time.Second
 // TestMishaps does to a cluster what users do to theirs.
 func TestMishaps(t *testing.T) {
 	skipIfQuick(t)
-	b := newBox(t, 8)
+	b := newBox(t)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "--add-on", "storage", "-c", "2", "-v", "small")
 	for _, step := range []struct {
 		name string
@@ -360,7 +360,7 @@ func testBrokenWorkerGoes(t *testing.T, b *box) {
 // TestSwarmMishaps does to a swarm what users do to theirs.
 func TestSwarmMishaps(t *testing.T) {
 	skipIfQuick(t)
-	b := newBox(t, 10)
+	b := newBox(t)
 	b.run(t, 3*time.Minute, "image", "create", b.swarmImage, "-n", "swarm")
 	b.run(t, 5*time.Minute, "cluster", "create", "-n", "crew", "-k", "SWARM", "-c", "1", "--control-plane", "3", "-v", "tiny")
 	mends := func(node, script, condition, says string) func(*testing.T) {

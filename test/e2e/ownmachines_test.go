@@ -23,7 +23,7 @@ type yard struct {
 	system string
 }
 
-func newYard(t *testing.T, number int, suite string) yard {
+func newYard(t *testing.T, suite string) yard {
 	t.Helper()
 	deb := os.Getenv("PLEIAD_MACHINE_PACKAGE")
 	if deb == "" {
@@ -35,7 +35,7 @@ func newYard(t *testing.T, number int, suite string) yard {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("install Debian: %v\n%s", err, tail(out, 4000))
 	}
-	y.box = newBox(t, number)
+	y.box = newBox(t)
 	y.gateway = routeSecondSubnet(t, y.box)
 	return y
 }
@@ -106,7 +106,7 @@ ip -br -4 address | awk '$1 != "lo" && ($1 !~ /^eth0/ || NF != 3)'; grep pleiad-
 
 // TestOwnMachines takes system containers through the life of a machine.
 func TestOwnMachines(t *testing.T) {
-	y := newYard(t, 20, "trixie")
+	y := newYard(t, "trixie")
 	y.lxc(t, 0, "image", "import", filepath.Join(y.system, "plain.tar"), "--alias", "plain")
 	var names []string
 	for number := range 3 {
@@ -249,7 +249,7 @@ func (y yard) startVM(t *testing.T, name string) {
 
 // TestOwnVM gives a control plane that Pleiad has created a pool of one emulated machine.
 func TestOwnVM(t *testing.T) {
-	y := newYard(t, 21, "bookworm")
+	y := newYard(t, "bookworm")
 	y.startVM(t, "emulated")
 	y.run(t, 2*time.Minute, "machine", "approve", "emulated", "--label", "kernel=own")
 	y.createSubnet(t)

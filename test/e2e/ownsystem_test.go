@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"net"
-	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -37,10 +36,8 @@ func newTended(t *testing.T) tended {
 	wiretest.Host.Shell(t, `ip link delete "$1" 2>/dev/null || true; ip link add "$1" up type bridge; ip address add 100.127.22.1/24 dev "$1"`, bridge)
 	t.Cleanup(func() { wiretest.Host.Shell(t, `ip link delete "$1"`, bridge) })
 
-	m := tended{yard: newYard(t, 22, "trixie"), second: "100.127.22.2"}
-	own := m.gateway.Addr().As4()
-	own[3] = 100
-	m.own = netip.AddrFrom4(own).String()
+	m := tended{yard: newYard(t, "trixie"), second: "100.127.22.2"}
+	m.own = m.ip(1, 100)
 
 	m.lxc(t, 0, "image", "import", filepath.Join(m.system, "plain.tar"), "--alias", "plain")
 	m.name = m.startContainer(t, 0)
@@ -52,10 +49,20 @@ func newTended(t *testing.T) tended {
 // expectPort waits for a port to be open, or checks that it stays closed.
 func expectPort(t *testing.T, address, port string, open bool) {
 	t.Helper()
-	wiretest.Expect(t, "connect to "+net.JoinHostPort(address, port), open, func() bool {
-		conn, err := (&net.Dialer{Timeout: 200 * time.Millisecond}).DialContext(t.Context(), "tcp", net.JoinHostPort(address, port))
-		return err == nil && conn.Close() == nil
+	wiretest.Expect(t, "connect to "+net.JoinHostPort(address, port), open, func() bool { return connects(t, address, port) })
+}
+
+// awaitPort waits for a port to be opened or closed.
+func awaitPort(t *testing.T, address, port string, open bool) {
+	t.Helper()
+	eventually(t, "the firewall has changed at "+net.JoinHostPort(address, port), 3*time.Minute, func() (bool, string) {
+		return connects(t, address, port) == open, ""
 	})
+}
+
+func connects(t *testing.T, address, port string) bool {
+	conn, err := (&net.Dialer{Timeout: 200 * time.Millisecond}).DialContext(t.Context(), "tcp", net.JoinHostPort(address, port))
+	return err == nil && conn.Close() == nil
 }
 
 func (m tended) checkUntouched(t *testing.T, before string) {
@@ -71,13 +78,10 @@ func TestOwnSystemIsLeftAlone(t *testing.T) {
 	m := newTended(t)
 	before := m.shell(t, m.name, "ufw status; ls /dev/zfs")
 	m.checkUntouched(t, before)
-	m.shell(t, m.name, m.joinCommand(t))
-	m.run(t, 2*time.Minute, "machine", "approve", m.name)
-	m.createSubnet(t)
+	m.enlist(t)
 
 	t.Run("postgresql", func(t *testing.T) {
-		m.run(t, 10*time.Minute, "image", "create", filepath.Join(*kindImages, "postgresql.tar"), "-n", "postgresql", "-i", "ON_DEMAND")
-		m.run(t, 10*time.Minute, "cluster", "create", "-n", "db", "-k", "POSTGRESQL", "--control-plane", "1", "-v", "small", "--subnet-id", "yard")
+		m.createDatabase(t, filepath.Join(*kindImages, "postgresql.tar"))
 		m.checkUntouched(t, before)
 		m.checkOnlyTheDatabaseAnswers(t)
 
@@ -102,6 +106,55 @@ func TestOwnSystemIsLeftAlone(t *testing.T) {
 		m.run(t, 10*time.Minute, "cluster", "delete", "demo")
 	})
 	m.checkUntouched(t, before)
+}
+
+// TestOwnMachineOfV060 upgrades the server, and then the package, of a machine whose node has closed its SSH port.
+func TestOwnMachineOfV060(t *testing.T) {
+	old, today := openRelease(t, v060), env(t, "PLEIAD")
+	image, program := old.image(t, "postgresql"), old.program(t, "pleiad-machine")
+	old.use(t)
+	m := newTended(t)
+	before := m.shell(t, m.name, "ufw status; ls /dev/zfs")
+
+	m.lxc(t, 0, "file", "push", "--mode", "0755", program, m.name+"/root/old")
+	m.shell(t, m.name, "mv /root/old /usr/bin/pleiad-machine && systemctl try-restart pleiad-machine")
+	m.enlist(t)
+	m.createDatabase(t, image)
+	expectPort(t, m.own, "22", false)
+
+	const showProcesses = "cat /run/pleiad-machine/node.pid; grep -lx postgres /proc/[0-9]*/comm | sort -V | head -n 1"
+	running := m.shell(t, m.name, showProcesses)
+
+	t.Log("the server is upgraded")
+	m.pleiad = today
+	m.up(t)
+	awaitPort(t, m.own, "22", true)
+	m.checkUntouched(t, before)
+
+	t.Log("the package is upgraded")
+	m.lxc(t, 0, "file", "push", env(t, "PLEIAD_MACHINE_PACKAGE"), m.name+"/root/package.deb")
+	m.shell(t, m.name, "dpkg --install /root/package.deb")
+	awaitPort(t, m.second, "5432", false)
+	m.checkOnlyTheDatabaseAnswers(t)
+	m.checkUntouched(t, before)
+
+	if now := m.shell(t, m.name, showProcesses); now != running {
+		t.Errorf("got the processes of the node and the database\n%s\nwant those from before the upgrade:\n%s", now, running)
+	}
+	m.awaitHealthy(t, "db", 1)
+}
+
+func (m tended) enlist(t *testing.T) {
+	t.Helper()
+	m.shell(t, m.name, m.joinCommand(t))
+	m.run(t, 2*time.Minute, "machine", "approve", m.name)
+	m.createSubnet(t)
+}
+
+func (m tended) createDatabase(t *testing.T, image string) {
+	t.Helper()
+	m.run(t, 10*time.Minute, "image", "create", image, "-n", "postgresql", "-i", "ON_DEMAND")
+	m.run(t, 10*time.Minute, "cluster", "create", "-n", "db", "-k", "POSTGRESQL", "--control-plane", "1", "-v", "small", "--subnet-id", "yard")
 }
 
 func (m tended) checkOnlyTheDatabaseAnswers(t *testing.T) {

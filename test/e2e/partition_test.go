@@ -16,7 +16,7 @@ import (
 
 // TestPartitions cuts the largest minority off from five voters, and then from three.
 func TestPartitions(t *testing.T) {
-	b := kindBox(t, 16)
+	b := kindBox(t)
 	for _, folder := range strings.Fields(*kindFolders) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			t.Parallel()

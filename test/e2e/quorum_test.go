@@ -15,7 +15,7 @@ import (
 
 // TestLostQuorum recovers clusters from one of three voters, and then from a backup.
 func TestLostQuorum(t *testing.T) {
-	b := kindBox(t, 18)
+	b := kindBox(t)
 	for _, folder := range strings.Fields(*kindFolders) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			t.Parallel()

@@ -20,7 +20,7 @@ import (
 // TestRecovery brings a PostgreSQL back from its backups and its change log. It has a box of its own,
 // because it stops the server.
 func TestRecovery(t *testing.T) {
-	goThrough(t, databaseBox(t, 14), "db", "postgresql", map[string]int{"server": 3, "replica": 0}, []mishap{
+	goThrough(t, databaseBox(t), "db", "postgresql", map[string]int{"server": 3, "replica": 0}, []mishap{
 		{"download", downloadPostgreSQL}, {"dropped table", recoverTable}, {"dropped database", recoverDatabase},
 		{"idle", recoverIdle}, {"gap", refuseGap}, {"outage", outlastOutage}, {"absent node", restoreWithoutNode},
 		{"released backup", restoreReleasedBackup}, {"bucket", recoverFromBucket},

@@ -30,7 +30,7 @@ func testRefusals(t *testing.T, b *box) {
 	}
 	whole = nil
 	b.run(t, time.Minute, "flavor", "create", "-n", "huge", "-k", "vm", "-c", "vm.cpu 1 COUNT, vm.memory 4000 GB")
-	b.run(t, time.Minute, "subnet", "create", "-n", "narrow", "-p", b.bridge, "--cidr", "100.64.41.0/24", "--range", "100.64.41.7-100.64.41.8")
+	b.run(t, time.Minute, "subnet", "create", "-n", "narrow", "-p", b.bridge, "--cidr", b.ip(1, 0)+"/24", "--range", b.ip(1, 7)+"-"+b.ip(1, 8))
 	b.run(t, time.Minute, "resource-ticket", "create", "-n", "small", "-l", "vm.memory 6143 MB, vm.cpu 100 COUNT")
 	b.run(t, time.Minute, "project", "create", "-n", "small", "-r", "small", "-p", "100")
 	b.run(t, time.Minute, "resource-ticket", "create", "-n", "vast", "-l", "vm.memory 100000 GB")

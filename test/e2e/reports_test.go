@@ -23,7 +23,7 @@ func TestReports(t *testing.T) {
 	if !*reports {
 		t.Skip("run it with `make test-reports`")
 	}
-	b := newBox(t, 19)
+	b := newBox(t)
 	for name, test := range map[string]func(*testing.T, *box){
 		"kubernetes": replayInKubernetes, "nomad": replayInNomad, "swarm": replayInSwarm, "first token": raceForFirstToken,
 		"returned vote": shrinkAfterPromotions,

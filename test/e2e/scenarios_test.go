@@ -87,7 +87,7 @@ func TestScenarios(t *testing.T) {
 		case len(r.web)+len(r.lab) == 0:
 			continue
 		case b == nil:
-			b = newBox(t, 0, "--identity-providers", providers)
+			b = newBox(t, "--identity-providers", providers)
 			createLabProject(t, b)
 		case damaged:
 			b.logFailure(t)

@@ -3,9 +3,6 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -23,9 +20,12 @@ const calmPeriod = 2 * time.Minute
 
 // TestServerUpgrade replaces the last release's server under a Kubernetes cluster and a swarm that run workloads.
 func TestServerUpgrade(t *testing.T) {
-	old := buildRelease(t, lastRelease)
+	old := openRelease(t, lastRelease)
 	today := env(t, "PLEIAD")
-	b := old.newBox(t)
+	t.Setenv("PLEIAD_NODE_IMAGE", old.image(t, "kubernetes"))
+	t.Setenv("PLEIAD_SWARM_IMAGE", old.image(t, "swarm"))
+	old.use(t)
+	b := newBox(t)
 	ca := newCompanyCA(t, "company").file
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small", "--trust-bundle", ca)
 	swarm := startReleasedSwarm(t, b, ca)
@@ -94,61 +94,6 @@ func startReleasedSwarm(t *testing.T, b *box, ca string) *docker {
 		busyboxInDocker, "busybox", "sleep", "inf")
 	b.awaitHealthy(t, "swarm", 2)
 	return d
-}
-
-// release is the program of an earlier release, and the directory for its node images.
-type release struct{ program, dir, cache string }
-
-// buildRelease builds a commit from the history, unless PLEIAD_RELEASES/COMMIT has its program.
-func buildRelease(t *testing.T, commit string) release {
-	t.Helper()
-	r := release{dir: t.TempDir(), cache: os.Getenv("PLEIAD_IMAGE_CACHE")}
-	if r.cache == "" {
-		t.Skip("builds an earlier release, which takes minutes: run it with `make test-server-upgrade`")
-	}
-	if kept := os.Getenv("PLEIAD_RELEASES"); kept != "" {
-		r.dir = filepath.Join(kept, commit)
-	}
-
-	r.program = filepath.Join(r.dir, "pleiad")
-	if _, err := os.Stat(r.program); err != nil {
-		source := t.TempDir()
-		runIn(t, "../..", "git", "archive", "--output", filepath.Join(source, "source.tar"), commit)
-		runIn(t, source, "tar", "-xf", "source.tar")
-		runIn(t, source, "go", "build", "-buildvcs=false", "-o", r.program, "./cmd/pleiad")
-	}
-	return r
-}
-
-// image returns the release's node image of a kind, which it builds if necessary.
-func (r release) image(t *testing.T, kind string) string {
-	t.Helper()
-	file := filepath.Join(r.dir, kind+".tar")
-	if _, err := os.Stat(file); err != nil {
-		(&box{dir: r.dir, pleiad: r.program}).run(t, 40*time.Minute, "image", "build", kind, "--file", file, "--cache-dir", r.cache)
-	}
-	return file
-}
-
-// newBox starts the release's devbox, with its node images.
-func (r release) newBox(t *testing.T) *box {
-	t.Helper()
-	t.Setenv("PLEIAD", r.program)
-	t.Setenv("PLEIAD_NODE_IMAGE", r.image(t, "kubernetes"))
-	t.Setenv("PLEIAD_SWARM_IMAGE", r.image(t, "swarm"))
-	// Not every release's devbox keeps LXD from downloading a list of instance types.
-	t.Setenv("HTTPS_PROXY", "http://127.0.0.1:0")
-	t.Setenv("NO_PROXY", "100.64.0.0/10")
-	return newBox(t, 9)
-}
-
-func runIn(t *testing.T, dir, program string, args ...string) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), program, args...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v\n%s", cmd, err, out)
-	}
 }
 
 // awaitObserved waits until the new server has decided, and confirms the conditions that were True.

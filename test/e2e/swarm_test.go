@@ -23,8 +23,8 @@ import (
 // could not do, and returns a client of the swarm "Swarm2".
 func testSwarm(t *testing.T, b *box) *docker {
 	enableSwarms(t, b)
-	b.run(t, 5*time.Minute, "cluster", "create", "-n", "Swarm2", "-k", "Swarm", "--dns", "100.64.40.1", "--gateway", "100.64.40.1",
-		"--netmask", "255.255.255.0", "--etcd1", "100.64.40.55", "-s", "2", "-v", "small")
+	b.run(t, 5*time.Minute, "cluster", "create", "-n", "Swarm2", "-k", "Swarm", "--dns", b.ip(0, 1), "--gateway", b.ip(0, 1),
+		"--netmask", "255.255.255.0", "--etcd1", b.ip(0, 55), "-s", "2", "-v", "small")
 	if list := b.run(t, time.Minute, "cluster", "list"); !strings.Contains(list, "\tSwarm2\tSWARM\tREADY\t2") {
 		t.Errorf("cluster list: got %q, want a READY swarm with 2 workers", list)
 	}

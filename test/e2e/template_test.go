@@ -34,7 +34,7 @@ func TestOwnTemplate(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the template: %v\n%s", err, tail(out, 4000))
 	}
-	b := newBox(t, 5)
+	b := newBox(t)
 	version := get[[]model.Image](t, b, "image", "list")[0].Node.Version
 	b.run(t, 10*time.Minute, "image", "create", filepath.Join(build.Dir, "golden.tar.gz"), "-n", "golden", "-i", "ON_DEMAND",
 		"--cluster-type", "kubernetes", "--version", version)

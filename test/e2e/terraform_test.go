@@ -21,7 +21,7 @@ func TestTerraformExample(t *testing.T) {
 	if provider == "" {
 		t.Skip("needs OpenTofu and three providers: run it with `make test-terraform`")
 	}
-	b, w := newBox(t, 0), tofutest.New(t, provider)
+	b, w := newBox(t), tofutest.New(t, provider)
 	check(t, os.CopyFS(w.Dir, os.DirFS("../../deploy/terraform")))
 	subnet := get[model.Subnet](t, b, "subnet", "show", "nodes")
 	w.Write("terraform.tfvars.json", string(must(json.Marshal(map[string]any{

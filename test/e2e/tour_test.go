@@ -25,7 +25,7 @@ const (
 // TestTour follows the whole tour. The scenario "features" follows its first part.
 func TestTour(t *testing.T) {
 	skipIfQuick(t)
-	b := newBox(t, 5)
+	b := newBox(t)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2")
 	followTour(t, b)
 	followRestOfTour(t, b)

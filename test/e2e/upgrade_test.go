@@ -19,7 +19,7 @@ func TestUpgrade(t *testing.T) {
 	}
 	t.Setenv("PLEIAD_NODE_IMAGE", buildWithAddOn(t, cache, "v1.0.0", "kept", "dropped"))
 	newer := buildWithAddOn(t, cache, "v2.0.0", "kept", "added")
-	b := newBox(t, 6)
+	b := newBox(t)
 	b.run(t, 8*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "2", "-v", "small")
 	b.enable(t, "hello", "--set", "hello.name=Ada")
 	b.run(t, 11*time.Minute, "cluster", "add-on", "wait", "demo")

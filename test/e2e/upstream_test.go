@@ -52,7 +52,7 @@ func TestUpstream(t *testing.T) {
 	}
 
 	t.Setenv("PLEIAD_NODE_IMAGE", image)
-	b := newBox(t, 6)
+	b := newBox(t)
 	components := get[[]model.Image](t, b, "image", "list")[0].Node.Components
 	if components["runc"] != newerRunc || components["nfs-common"] == "" || !strings.HasPrefix(components["traefik.image"], "docker.io/library/traefik:") {
 		t.Errorf("got the components %v, want the recipe's software and upstream's references", components)

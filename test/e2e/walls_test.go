@@ -22,7 +22,7 @@ import (
 // createOwnSubnet gives the project a network of its own, which becomes its default. The second host
 // runs on the same machine, so it sees the bridge without a tunnel.
 func createOwnSubnet(t *testing.T, b *box) (network string) {
-	cidr := fmt.Sprintf("100.64.%d.0/24", b.address.Addr().As4()[2]+1)
+	cidr := b.ip(1, 0) + "/24"
 	b.run(t, 2*time.Minute, "subnet", "create", "-n", "own", "--project", "web", "--host", "host-0", "--cidr", cidr)
 	network = get[model.Subnet](t, b, "subnet", "show", "own").PortGroups.Names[0]
 	eventually(t, "both hosts have the network", 3*time.Minute, func() (bool, string) {

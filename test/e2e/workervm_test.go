@@ -27,7 +27,7 @@ func TestWorkerInVM(t *testing.T) {
 		t.Skip("run it with `make test-kvm`")
 	}
 	t.Setenv("PLEIAD_NODE_IMAGE", env(t, "PLEIAD_MACHINE_IMAGE"))
-	b := newBox(t, 15)
+	b := newBox(t)
 	b.run(t, 10*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--add-on", "storage")
 	w := vmWorker{b, libvirttest.StartHost(t, 225)}
 	w.host.AddNetwork(t, b.bridge, b.bridge)
