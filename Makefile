@@ -190,7 +190,7 @@ test-all: ## run test and every slow target, which takes hours and leaves a devb
 	@hack/timed $(QUICK_TESTS) $(SLOW_TESTS)
 
 .PHONY: test-stale
-test-stale: go ## run the slow tests that are due, for MINUTES (30)
+test-stale: go ## run the slow tests that are due, for MINUTES (30), with JOBS (1) side by side
 	@hack/schedule run-stale "$${MINUTES:-30}"
 
 .PHONY: stale

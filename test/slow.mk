@@ -206,9 +206,9 @@ test-machines: export PLEIAD_IMAGE_CACHE = $(CACHE)
 test-machines: core-image swarm-image ## run clusters on plain Debian containers and a VM that have the package pleiad-machine
 	@hack/install run lxd test release kvm
 	$(call kind_images,kinds/postgresql)
-	rm -rf bin/machines
-	DIST=bin/machines PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release
-	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachine|TestOwnSystem|TestOwnVM)'
+	rm -rf bin/machines/$(PART)
+	DIST=bin/machines/$(PART) PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release
+	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/$(PART)/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachine|TestOwnSystem|TestOwnVM)'
 
 .PHONY: test-kind-image
 test-kind-image: ## build an image from a folder with a signed repository, and look into it

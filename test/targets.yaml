@@ -6,6 +6,7 @@
 #   protects   data, upgrades, repair, installation, features or platforms: the order in which stale ones run
 #   days       the greatest age of a pass
 #   minutes    how long it takes on two cores once its images are built; at most 20
+#   waits      it mostly waits for real clusters, so JOBS may run its parts beside others of that sort
 #   paths      a change of these makes it stale
 #   check      a change of these also makes `make check` run it
 #   unitTests  tests outside test/ count as its files too
@@ -28,6 +29,7 @@ targets:
     shows: PostgreSQL is restored to points in time, through failovers and outages, and from SeaweedFS after the server is lost
     protects: data
     days: 14
+    waits: true
     paths: kinds/postgresql/ +folder +data test/e2e/{recovery,databases}_
     parts:
       - {name: times, minutes: 15, with: {RUN: "TestRecovery/(download|dropped|idle|gap)"}}
@@ -37,6 +39,7 @@ targets:
     shows: PostgreSQL and Valkey keep their data through full disks, damaged files, hangs, partitions and changes
     protects: data
     days: 14
+    waits: true
     paths: +folder +data internal/control/cluster/{actions,logins,updates}/ test/e2e/{database,lastcopy}
     parts:
       - name: postgresql-faults
@@ -54,6 +57,7 @@ targets:
     shows: Kubernetes and each kind with a script `revive` recover from one survivor of three, and from a backup
     protects: data
     days: 21
+    waits: true
     paths: +data test/e2e/quorum_
     maySkip: /(swarm|zookeeper)/backup$
     parts:
@@ -69,6 +73,7 @@ targets:
     shows: a minority of five voters or of three is cut off, and no acknowledged write is lost
     protects: data
     days: 21
+    waits: true
     paths: +folder test/e2e/partition_
     parts:
       - {name: databases, minutes: 12, paths: "kinds/{postgresql,valkey}/", with: {KINDS: kinds/postgresql kinds/valkey}}
@@ -79,6 +84,7 @@ targets:
     shows: a new server leaves the last release's Kubernetes and swarm alone, and mends the PostgreSQL of v0.6.0
     protects: upgrades
     days: 14
+    waits: true
     paths: internal/{store,plan}/ test/e2e/{serverupgrade,release}_
     parts:
       - {name: clusters, minutes: 10, paths: +kubernetes +folder kinds/swarm/, with: {RUN: 'TestServerUpgrade\b'}}
@@ -91,6 +97,7 @@ targets:
     shows: add-ons, Kubernetes v1.36 under load, and Swarm, Nomad, Valkey and Spark on Debian 12 are upgraded
     protects: upgrades
     days: 21
+    waits: true
     paths: internal/control/cluster/upgrades/
     parts:
       - {name: add-ons, minutes: 15, paths: +addons test/e2e/upgrade_, with: {KINDS: "", RUN: 'TestUpgrade\b'}}
@@ -131,6 +138,7 @@ targets:
     shows: Kubernetes and Swarm through long cases, such as frozen nodes, lost members and certificates that expire
     protects: repair
     days: 30
+    waits: true
     paths: +kubernetes
     parts:
       - {name: cluster, minutes: 18, paths: +repair test/e2e/cluster_, with: {RUN: TestCluster}}
@@ -147,6 +155,7 @@ targets:
     shows: Kubernetes, Nomad and PostgreSQL get back what Pleiad needs in them after a user has deleted it
     protects: repair
     days: 30
+    waits: true
     minutes: 15
     paths: +kubernetes +folder kinds/{nomad,postgresql}/ test/e2e/essentials_
 
@@ -154,6 +163,7 @@ targets:
     shows: mishaps from public bug reports on Kubernetes, Nomad and Swarm end well
     protects: repair
     days: 30
+    waits: true
     parts:
       - {name: kubernetes, minutes: 12, paths: +kubernetes test/e2e/reports_, with: {RUN: "TestReports/(kubernetes|first)"}}
       - {name: others, minutes: 15, paths: "+folder kinds/{nomad,swarm}/ test/e2e/reports_", with: {SKIP: "TestReports/(kubernetes|first)"}}
@@ -258,6 +268,7 @@ targets:
     shows: the [scenarios](../develop/testing.md#scenarios-on-real-clusters) that `make test` leaves out, such as add-ons, Swarm and containers
     protects: features
     days: 21
+    waits: true
     parts:
       - name: add-ons
         minutes: 9
@@ -299,6 +310,7 @@ targets:
     shows: each folder but Mesos passes [the conformance test of kinds](../develop/adding-a-kind.md#testing-on-real-nodes) in containers
     protects: features
     days: 30
+    waits: true
     paths: +folder +trial
     maySkip: /(spark|swarm|rabbitmq|zookeeper)/restore$
     parts:
@@ -339,6 +351,7 @@ targets:
     shows: the Terraform example is applied to an empty installation with real hosts
     protects: features
     days: 60
+    waits: true
     minutes: 12
     paths: provider/ test/e2e/terraform_
     check: deploy/terraform/

@@ -224,7 +224,7 @@ rm -r "$2.d"`
 // startVM starts an emulated machine, which has its own kernel, udev, and control groups v2.
 func (y yard) startVM(t *testing.T, name string) {
 	t.Helper()
-	const tap = "ple2eyard"
+	tap := y.bridge + "t"
 	dir := t.TempDir()
 	disk, console := filepath.Join(dir, "disk"), filepath.Join(dir, "console")
 	wiretest.Host.Shell(t, makeDisk, y.system, disk, y.networkFile(9), y.joinCommand(t)+" --name "+name)

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"net"
 	"path/filepath"
 	"strings"
@@ -32,11 +33,14 @@ ufw --force enable`
 
 func newTended(t *testing.T) tended {
 	t.Helper()
-	const bridge = "ple2esecond"
-	wiretest.Host.Shell(t, `ip link delete "$1" 2>/dev/null || true; ip link add "$1" up type bridge; ip address add 100.127.22.1/24 dev "$1"`, bridge)
+	m := tended{yard: newYard(t, "trixie")}
+	network := fmt.Sprintf("100.127.%d.", m.address.Addr().As4()[2])
+	bridge := m.bridge + "s"
+	wiretest.Host.Shell(t, `ip link delete "$1" 2>/dev/null || true; ip link add "$1" up type bridge; ip address add "$2" dev "$1"`,
+		bridge, network+"1/24")
 	t.Cleanup(func() { wiretest.Host.Shell(t, `ip link delete "$1"`, bridge) })
 
-	m := tended{yard: newYard(t, "trixie"), second: "100.127.22.2"}
+	m.second = network + "2"
 	m.own = m.ip(1, 100)
 
 	m.lxc(t, 0, "image", "import", filepath.Join(m.system, "plain.tar"), "--alias", "plain")

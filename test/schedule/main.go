@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,6 +44,9 @@ func (r runner) execute(ctx context.Context, in io.Reader, args []string) error 
 	if err != nil {
 		return err
 	}
+	if r.jobs, err = readJobs(); err != nil {
+		return err
+	}
 
 	if len(args) == 2 && args[0] == "run" {
 		parts, err := named(s.parts, args[1])
@@ -68,6 +72,18 @@ func (r runner) execute(ctx context.Context, in io.Reader, args []string) error 
 	default:
 		return errors.New(usage)
 	}
+}
+
+func readJobs() (int64, error) {
+	const most = 8 // test/e2e has no more bridges
+	text := cmp.Or(os.Getenv("JOBS"), "1")
+
+	jobs, err := input.Count(text)
+	if err != nil || jobs < 1 || jobs > most {
+		return 0, fmt.Errorf("JOBS is %q; want a whole number from 1 to %d, such as JOBS=3", text, most)
+	}
+
+	return jobs, nil
 }
 
 func (r runner) runStale(ctx context.Context, s state, minutesText string) error {

@@ -11,9 +11,12 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"text/tabwriter"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // partTimeout leaves a part the time to build all its images.
@@ -30,47 +33,106 @@ var narrowing = []string{
 type runner struct {
 	repository
 	out io.Writer
+	// jobs is the number of parts that may run side by side.
+	jobs int64
 	// since is time.Since.
 	since func(time.Time) time.Duration
 }
 
+// outcome is what the summary says about a part. It is empty if the part has not started.
+type outcome struct {
+	text        string
+	failed      bool
+	interrupted bool
+}
+
 // run goes on after a failure. With a budget, it starts only the parts that fit into the time that is left.
 func (r runner) run(ctx context.Context, parts []part, budget time.Duration) error {
-	var summary bytes.Buffer
-	rows := tabwriter.NewWriter(&summary, 0, 0, 2, ' ', 0)
-
 	began := time.Now()
-	var failed []string
-	for _, p := range parts {
+	fits := func(p part) bool {
 		spent := r.since(began).Round(time.Minute)
-		if budget > 0 && spent+time.Duration(p.minutes)*time.Minute > budget {
-			continue
-		}
+		return budget == 0 || spent+time.Duration(p.minutes)*time.Minute <= budget
+	}
 
-		result, err := r.runPart(ctx, p)
-		if ctx.Err() != nil {
-			return fmt.Errorf("%s was interrupted, and has recorded no pass", p.name)
+	outcomes := r.runAll(ctx, parts, fits)
+
+	var summary bytes.Buffer
+	var failed, interrupted []string
+	rows := tabwriter.NewWriter(&summary, 0, 0, 2, ' ', 0)
+	for i, o := range outcomes {
+		if o.text != "" {
+			fmt.Fprintf(rows, "  %s\t%s\n", parts[i].name, o.text)
 		}
-		if err != nil {
-			result = "FAILED: " + err.Error()
-			failed = append(failed, p.name)
+		if o.failed {
+			failed = append(failed, parts[i].name)
 		}
-		fmt.Fprintf(rows, "  %s\t%s\n", p.name, result)
+		if o.interrupted {
+			interrupted = append(interrupted, parts[i].name+" was interrupted, and has recorded no pass")
+		}
 	}
 
 	if err := rows.Flush(); err != nil {
 		return err
 	}
-	if summary.Len() == 0 && len(parts) > 0 {
+	if summary.Len() == 0 && len(parts) > 0 && ctx.Err() == nil {
 		fmt.Fprintf(&summary, "  no stale part fits into %.0f minutes\n", budget.Minutes())
 	}
 	fmt.Fprintf(r.out, "\n%s\n", &summary)
 
-	if len(failed) > 0 {
+	switch {
+	case len(interrupted) > 0:
+		return errors.New(strings.Join(interrupted, "; "))
+	case len(failed) > 0:
 		return errors.New("to repeat what failed, run: make --keep-going " + strings.Join(failed, " "))
+	default:
+		return ctx.Err()
 	}
+}
 
-	return nil
+// runAll starts the parts in their order. One that mostly waits takes one job, and any other takes them all.
+func (r runner) runAll(ctx context.Context, parts []part, fits func(part) bool) []outcome {
+	outcomes := make([]outcome, len(parts))
+	free := semaphore.NewWeighted(r.jobs)
+
+	var running sync.WaitGroup
+	for i, p := range parts {
+		jobs := r.jobs
+		if p.target.Waits {
+			jobs = 1
+		}
+
+		if !fits(p) {
+			continue
+		}
+		if err := free.Acquire(ctx, jobs); err != nil {
+			break
+		}
+		if !fits(p) { // after the wait for its turn
+			free.Release(jobs)
+			continue
+		}
+
+		running.Go(func() {
+			defer free.Release(jobs)
+			outcomes[i] = r.outcomeOf(ctx, p)
+		})
+	}
+	running.Wait()
+
+	return outcomes
+}
+
+func (r runner) outcomeOf(ctx context.Context, p part) outcome {
+	text, err := r.runPart(ctx, p)
+
+	switch {
+	case err == nil:
+		return outcome{text: text}
+	case ctx.Err() != nil:
+		return outcome{interrupted: true}
+	default:
+		return outcome{text: "FAILED: " + err.Error(), failed: true}
+	}
 }
 
 // runPart returns a few words for the summary.
@@ -118,13 +180,22 @@ func (r runner) make(ctx context.Context, p part, v *verdict) error {
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // make passes it on
 	cmd.WaitDelay = time.Minute
 
-	out := io.MultiWriter(r.out, &lineWriter{each: v.read})
+	out := io.MultiWriter(r.outputOf(p), &lineWriter{each: v.read})
 	cmd.Stdout, cmd.Stderr = out, out
 	if err := cmd.Run(); err != nil {
 		return err
 	}
 
 	return ctx.Err()
+}
+
+// outputOf names the part in each line if others may write too.
+func (r runner) outputOf(p part) io.Writer {
+	if r.jobs == 1 {
+		return r.out
+	}
+
+	return &lineWriter{each: func(line string) { fmt.Fprintf(r.out, "%s: %s\n", p.name, line) }}
 }
 
 // lineWriter calls a function with each whole line.

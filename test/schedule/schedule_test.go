@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -19,6 +20,7 @@ targets:
     shows: It restores
     protects: data
     days: 7
+    waits: true
     paths: +kinds
     maySkip: /optional$
     parts:
@@ -64,6 +66,7 @@ func check(t *testing.T, err error) {
 
 func newLab(t *testing.T) lab {
 	t.Helper()
+	t.Setenv("JOBS", "")
 	l := lab{t: t, log: &output{}}
 	l.runner = runner{repository: repository(t.TempDir()), out: l.log, since: time.Since}
 
@@ -229,6 +232,27 @@ func TestAFailureDoesNotStopTheOthers(t *testing.T) {
 	}
 }
 
+func TestOnlyPartsThatWaitRunSideBySide(t *testing.T) {
+	l := newLab(t)
+	t.Setenv("JOBS", "3")
+
+	// The parts a and b end only if they meet at the pipe. The last part fails unless both have ended.
+	l.write("behavior", `case $PART in
+a) echo met | timeout 60 tee "$PIPE" && touch a.ended ;;
+b) timeout 60 cat "$PIPE" && touch b.ended ;;
+*) ls a.ended b.ended ;;
+esac`)
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	check(t, syscall.Mkfifo(pipe, 0o600))
+	t.Setenv("PIPE", pipe)
+
+	check(t, l.try("run-stale 60"))
+	l.expectStale(0, "")
+	if got := l.log.text.String(); !strings.Contains(got, "\nrestores/b: met\n") {
+		t.Errorf("got\n%swant each line with the name of its part", got)
+	}
+}
+
 func TestCheckRunsWhatHasNotPassed(t *testing.T) {
 	l := newLab(t)
 	affected := func() string {
@@ -258,6 +282,11 @@ func TestBadInput(t *testing.T) {
 		if err := l.try(line); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)
 		}
+	}
+
+	t.Setenv("JOBS", "many")
+	if err := l.try("run restores"); err == nil || !strings.Contains(err.Error(), "such as JOBS=3") {
+		t.Errorf("got %v, want an example of JOBS", err)
 	}
 
 	l.write(recordFile, recordHeader+"<<<<<<< HEAD\n")

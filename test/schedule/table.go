@@ -32,6 +32,7 @@ type target struct {
 	Paths     string `yaml:"paths"`
 	Check     string `yaml:"check"`
 	UnitTests bool   `yaml:"unitTests"`
+	Waits     bool   `yaml:"waits"`
 	MaySkip   string `yaml:"maySkip"`
 	Needs     string `yaml:"needs"`
 	Parts     []row  `yaml:"parts"`
