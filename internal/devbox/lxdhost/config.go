@@ -29,7 +29,7 @@ type Config struct {
 	// If it is empty, the daemon uses only its unix socket.
 	HTTPSAddress string
 	// PoolSize is the size limit of the storage pool in bytes, 30 GiB if 0. The file that
-	// backs the pool is sparse.
+	// backs the pool is sparse. An existing daemon keeps the size that it has.
 	PoolSize int64
 	// Nodes raises the kernel limits that are too low for cluster nodes.
 	Nodes bool

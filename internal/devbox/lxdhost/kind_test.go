@@ -34,17 +34,20 @@ func TestChooseKind(t *testing.T) {
 	}
 }
 
-// The state of an earlier version names no kind.
-func TestExistingDaemonKeepsItsKind(t *testing.T) {
+// The state of an earlier version names no kind, and has a smaller pool.
+func TestExistingDaemonKeepsItsKindAndPool(t *testing.T) {
 	dir, err := os.MkdirTemp("", "kind") // the paths of t.TempDir are too long for sockets
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	c := Config{Dir: dir, Bridge: "none", PoolSize: 1}
+
+	c := Config{Dir: dir, Bridge: "none", PoolSize: 100 << 30}
 	if err := writeJSON(c.stateFile(), state{Config: c}); err != nil {
 		t.Fatal(err)
 	}
+
+	c.PoolSize = 500 << 30
 	t.Setenv(KindVariable, string(Incus))
 	t.Setenv("PATH", "")
 	if _, err := Up(t.Context(), c, nil); err == nil || !strings.Contains(err.Error(), "LXD is missing") {

@@ -63,7 +63,11 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 		return nil, err
 	}
 	st, err := readState(c.Dir)
-	c.Kind, st.Config.Firewall = cmp.Or(c.Kind, st.Config.Kind), c.Firewall
+
+	c.Kind = cmp.Or(c.Kind, st.Config.Kind)
+	c.PoolSize = cmp.Or(st.Config.PoolSize, c.PoolSize)
+	st.Config.Firewall = c.Firewall
+
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		if c.Kind == "" {
