@@ -52,9 +52,13 @@ func TestKindsRenewCertificates(t *testing.T) {
 
 func kindBox(t *testing.T, serverFlags ...string) *box {
 	t.Helper()
-	if *kindFolders == "" {
+
+	asked := false // also with an empty list, for the cases of Kubernetes
+	flag.Visit(func(f *flag.Flag) { asked = asked || f.Name == "kinds" })
+	if !asked {
 		t.Skip("run it with `make test-kinds`")
 	}
+
 	if *runningBox != "" {
 		return &box{pleiad: env(t, "PLEIAD"), dir: *runningBox}
 	}
