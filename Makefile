@@ -320,9 +320,11 @@ e2e-quick: images ## run the quick scenarios on real clusters
 
 .PHONY: scenario
 SLOW_NAMES = $(filter-out $(QUICK_SCENARIOS),$(NAME))
-scenario: E2E_IMAGE = $(if $(SLOW_NAMES),$(IMAGE),$(CORE_IMAGE))
+NAMES_WITH_ADD_ONS = $(filter-out containers nomad swarm valkey,$(SLOW_NAMES))
+scenario: E2E_IMAGE = $(if $(NAMES_WITH_ADD_ONS),$(IMAGE),$(CORE_IMAGE))
 scenario: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
-scenario: $(if $(SLOW_NAMES),image swarm-image,core-image) $(if $(filter vsphere,$(NAME)),machine-image) ## run the scenarios in NAME on real clusters
+scenario: $(if $(SLOW_NAMES),swarm-image) $(if $(filter vsphere,$(NAME)),machine-image)
+scenario: $(if $(NAMES_WITH_ADD_ONS),image,core-image) ## run the scenarios in NAME on real clusters
 	@hack/install run lxd test $(if $(filter containers,$(NAME)),compose)
 	$(if $(NAMED_KINDS),$(call kind_images,$(NAMED_KINDS)))
 	$(E2E) -quick -run TestScenarios -scenarios '$(or $(NAME),$(error set NAME, such as lifecycle; see docs/develop/testing.md))'

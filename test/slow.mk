@@ -141,7 +141,8 @@ test-providers: ## sign in at a real Samba domain controller, and at the Dex in 
 	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' $(CONTROL)
 
 # These need no add-ons, so they take the image that `make test` has built.
-test-essentials test-kinds test-kinds-kvm test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
+test-databases test-essentials test-kinds test-kinds-kvm: E2E_IMAGE = $(CORE_IMAGE)
+test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
 
 .PHONY: test-kinds
 test-kinds: core-image kind-images ## take a cluster of each folder in KINDS through its life
@@ -179,10 +180,16 @@ test-reports: image ## replay public bug reports on real Kubernetes, Nomad and S
 	$(E2E) -run '$(or $(RUN),TestReports)' -reports
 
 .PHONY: test-databases
-test-databases: image ## fill, damage and cut off real PostgreSQL and Valkey clusters
+test-databases: core-image ## fill, damage and cut off real PostgreSQL and Valkey clusters
 	@hack/install run lxd test
 	$(call kind_images,kinds/postgresql kinds/valkey)
 	$(E2E) -run '$(or $(RUN),TestDatabases)' -databases
+
+.PHONY: test-database-metrics
+test-database-metrics: image ## send the metrics of real PostgreSQL and Valkey clusters to a monitoring store
+	@hack/install run lxd test
+	$(call kind_images,kinds/postgresql kinds/valkey)
+	$(E2E) -run '$(or $(RUN),TestDatabaseMetrics)' -databases
 
 .PHONY: test-recovery
 test-recovery: core-image ## restore a real PostgreSQL to points in time, and from an S3 server after Pleiad is lost

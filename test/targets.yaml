@@ -7,6 +7,7 @@
 #   days       the greatest age of a pass
 #   minutes    how long it takes on two cores once its images are built; at most 20
 #   waits      it mostly waits for real clusters, so JOBS may run its parts beside others of that sort
+#   computes   marks a part of such a target that needs the cores, and so runs alone
 #   paths      a change of these makes it stale
 #   check      a change of these also makes `make check` run it
 #   unitTests  tests outside test/ count as its files too
@@ -33,14 +34,14 @@ targets:
     paths: kinds/postgresql/ +folder +data test/e2e/{recovery,databases}_
     parts:
       - {name: times, minutes: 15, with: {RUN: "TestRecovery/(download|dropped|idle|gap)"}}
-      - {name: losses, minutes: 15, with: {RUN: TestRecovery, SKIP: "TestRecovery/(download|dropped|idle|gap)"}}
+      - {name: losses, minutes: 15, computes: true, with: {RUN: TestRecovery, SKIP: "TestRecovery/(download|dropped|idle|gap)"}}
 
   - target: test-databases
     shows: PostgreSQL and Valkey keep their data through full disks, damaged files, hangs, partitions and changes
     protects: data
     days: 14
     waits: true
-    paths: +folder +data internal/control/cluster/{actions,logins,updates}/ test/e2e/{database,lastcopy}
+    paths: +folder +data internal/control/cluster/{actions,logins,updates}/ test/e2e/{databases_,databasechanges_,lastcopy_}
     parts:
       - name: postgresql-faults
         minutes: 15
@@ -48,6 +49,7 @@ targets:
         with: {RUN: "TestDatabases/postgresql3/(idle|full|hung|damaged|empty)"}
       - name: postgresql-changes
         minutes: 15
+        computes: true
         paths: kinds/postgresql/
         with: {RUN: TestDatabases/postgresql3, SKIP: "TestDatabases/postgresql3/(idle|full|hung|damaged|empty)"}
       - {name: postgresql-alone, minutes: 15, paths: kinds/postgresql/, with: {RUN: TestDatabases/postgresql1}}
@@ -85,7 +87,7 @@ targets:
     protects: upgrades
     days: 14
     waits: true
-    paths: internal/{store,plan}/ test/e2e/{serverupgrade,release}_
+    paths: internal/{store,plan,devbox}/ test/e2e/{serverupgrade,release}_
     parts:
       - {name: clusters, minutes: 10, paths: +kubernetes +folder kinds/swarm/, with: {RUN: 'TestServerUpgrade\b'}}
       - name: mends
@@ -329,6 +331,14 @@ targets:
         minutes: 20
         paths: kinds/{nomad,spark}/ examples/*/
         with: {KINDS: kinds/nomad kinds/spark examples/rabbitmq examples/zookeeper, RUN: TestKindsRenewCertificates}
+
+  - target: test-database-metrics
+    shows: PostgreSQL and Valkey send their metrics to a monitoring store
+    protects: features
+    days: 60
+    waits: true
+    minutes: 8
+    paths: kinds/{postgresql,valkey}/ nodeimage/kubernetes/addons/monitoring test/e2e/{databasemetrics,monitoring}_
 
   - target: test-kind-try
     shows: "`kind try` mends a kind, and the examples of `kind init` pass the conformance test"

@@ -106,22 +106,6 @@ func growByItself(t *testing.T, d database) {
 	d.on(t, node, "fallocate --length 400M /data/more && rm /data/more /data/other")
 }
 
-// storeStarted is for the monitoring store that the databases share.
-var storeStarted sync.Once
-
-func sendMetrics(query string) func(*testing.T, database) {
-	return func(t *testing.T, d database) {
-		storeStarted.Do(func() {
-			d.b.run(t, 10*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "0")
-			startMonitoring(t, d.b)
-		})
-		node := d.holder(t).Name
-		awaitMonitoring(t, d.b, node, "query", fmt.Sprintf("%s{cluster=%q} > 0", query, d.name))
-		awaitMonitoring(t, d.b, node, "query", fmt.Sprintf(`pleiad_node_disk_free_bytes{cluster=%q, disk="data"} < 2^31`, d.name))
-		awaitCondition(t, d.b, d.name, 2*time.Minute, "MetricsSent", "True", "")
-	}
-}
-
 func connectToValkey(t *testing.T, d database) {
 	shop, reports := d.login(t, "shop", "writer"), d.login(t, "reports", "reader")
 	d.expect(t, "OK", shop+"cli set greeting hello")

@@ -47,11 +47,10 @@ func TestDatabases(t *testing.T) {
 		{"postgresql", 1, 0, []mishap{
 			{"viewer", restrainViewer}, {"crowded", crowdPostgreSQL}, {"busy backup", backUpBusyPostgreSQL}, {"bad images", upgradeToBadImages},
 			{"extensions", extendPostgreSQL}, {"restored logins", restoreLogins}, {"rollback", rollBackPostgreSQL},
-			{"metrics", sendMetrics("pg_stat_database_xact_commit")},
 		}},
 		{"valkey", 1, 1, []mishap{
 			{"torn log", tearValkeyLog}, {"empty primary", emptyValkey}, {"full disk", fillValkey}, {"slow load", loadValkeySlowly},
-			{"two resizes", resizeTwice}, {"early recovery", recoverDuringReplacement}, {"disk limit", growByItself}, {"metrics", sendMetrics("redis_memory_used_bytes")},
+			{"two resizes", resizeTwice}, {"early recovery", recoverDuringReplacement}, {"disk limit", growByItself},
 		}},
 	} {
 		name := fmt.Sprint(c.kind, c.servers)
@@ -111,8 +110,8 @@ cli() { valkey-cli -e -u "$VALKEY_URL" --cacert "$VALKEY_CA" --cert "$VALKEY_CER
 // expect runs shell code once, and looks for a text in its output.
 func (d database) expect(t *testing.T, want, code string) {
 	t.Helper()
-	if got, _ := d.try(t, code); !strings.Contains(got, want) {
-		t.Fatalf("%s: got %q, want %q", code, got, want)
+	if got, err := d.try(t, code); !strings.Contains(got, want) {
+		t.Fatalf("%s: got %q (%v), want %q", code, got, err, want)
 	}
 }
 

@@ -97,7 +97,7 @@ func (r runner) runAll(ctx context.Context, parts []part, fits func(part) bool) 
 	var running sync.WaitGroup
 	for i, p := range parts {
 		jobs := r.jobs
-		if p.target.Waits {
+		if p.waits {
 			jobs = 1
 		}
 

@@ -253,6 +253,15 @@ esac`)
 	}
 }
 
+func TestPartThatComputesDoesNotWait(t *testing.T) {
+	parts, err := parseTable([]byte(strings.Replace(smallTable, "name: b,", "name: b, computes: true,", 1)))
+	check(t, err)
+
+	if a, b := parts[1], parts[2]; !a.waits || b.waits {
+		t.Errorf("got the parts %+v and %+v, want only the first to wait", a, b)
+	}
+}
+
 func TestCheckRunsWhatHasNotPassed(t *testing.T) {
 	l := newLab(t)
 	affected := func() string {

@@ -39,11 +39,12 @@ type target struct {
 }
 
 type row struct {
-	Name    string            `yaml:"name"`
-	Minutes int               `yaml:"minutes" input:"count 1..90"`
-	With    map[string]string `yaml:"with"`
-	Paths   string            `yaml:"paths"`
-	Check   string            `yaml:"check"`
+	Name     string            `yaml:"name"`
+	Minutes  int               `yaml:"minutes" input:"count 1..90"`
+	Computes bool              `yaml:"computes"`
+	With     map[string]string `yaml:"with"`
+	Paths    string            `yaml:"paths"`
+	Check    string            `yaml:"check"`
 }
 
 // onlyPart is the name of the part of a target that is not split.
@@ -55,6 +56,8 @@ type part struct {
 	// name is a target of make, such as test-databases/valkey1.
 	name    string
 	minutes int
+	// waits says that the part leaves the cores to others most of the time.
+	waits bool
 	// arguments make the part run, without the schedule.
 	arguments []string
 
@@ -94,7 +97,7 @@ func parseTable(data []byte) ([]part, error) {
 }
 
 func newPart(t *target, r row, groups map[string]string) (p part, err error) {
-	p = part{target: t, name: t.Name + "/" + r.Name, minutes: r.Minutes}
+	p = part{target: t, name: t.Name + "/" + r.Name, minutes: r.Minutes, waits: t.Waits && !r.Computes}
 	if t.Shows == "" || t.Protects == "" || t.Days == 0 || r.Minutes == 0 {
 		return p, errors.New("want the keys shows, protects, days and minutes")
 	}
