@@ -88,15 +88,19 @@ func (b *box) removeLeftovers(t *testing.T) {
 
 // fastDir returns a temporary directory, in memory if the machine has enough. Nodes read and write
 // tens of gigabytes during a test, and a busy disk would make them miss their deadlines.
+// Only one box at a time gets the memory, because it may fill most of it.
 func fastDir(t *testing.T) string {
 	t.Helper()
 	const enoughMemory = 20 << 30
 	dir := must(os.MkdirTemp("/var/tmp", "pl")) // the paths of LXD's sockets must be short
 	t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
 	check(t, os.Chmod(dir, 0o711)) // containers must reach their files
+
 	var machine unix.Sysinfo_t
 	check(t, unix.Sysinfo(&machine))
-	if uint64(machine.Totalram)*uint64(machine.Unit) >= enoughMemory && !*databases { // their data would not fit
+	fits := uint64(machine.Totalram)*uint64(machine.Unit) >= enoughMemory && !*databases // their data is too large
+
+	if fits && claim(t, "ple2e-memory") {
 		check(t, unix.Mount("tmpfs", dir, "tmpfs", 0, "mode=711,size=75%"))
 		t.Cleanup(func() { check(t, unix.Unmount(dir, unix.MNT_DETACH)) })
 	}

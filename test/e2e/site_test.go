@@ -17,20 +17,30 @@ type site struct {
 	port    int
 }
 
-// claimSite returns the first site that no running test has, in this process or another.
+// claim takes a name until the end of the test, unless a test in this process or another has it.
 // The claim is an abstract socket, which the kernel frees even if the test is killed.
+func claim(t *testing.T, name string) bool {
+	t.Helper()
+	socket, err := new(net.ListenConfig).Listen(t.Context(), "unix", "@"+name)
+	if errors.Is(err, unix.EADDRINUSE) {
+		return false
+	}
+	check(t, err)
+	t.Cleanup(func() { check(t, socket.Close()) })
+
+	return true
+}
+
+// claimSite returns the first site that no running test has.
 func claimSite(t *testing.T) site {
 	t.Helper()
 	const sites = 8
 
 	for number := range sites {
 		bridge := fmt.Sprint("ple2e", number)
-		claim, err := new(net.ListenConfig).Listen(t.Context(), "unix", "@"+bridge)
-		if errors.Is(err, unix.EADDRINUSE) {
+		if !claim(t, bridge) {
 			continue
 		}
-		check(t, err)
-		t.Cleanup(func() { check(t, claim.Close()) })
 
 		address := netip.MustParsePrefix(fmt.Sprintf("100.64.%d.1/24", 60+2*number))
 
