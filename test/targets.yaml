@@ -41,7 +41,7 @@ targets:
     protects: data
     days: 14
     waits: true
-    paths: +folder +data internal/control/cluster/{actions,logins,updates}/ test/e2e/{databases_,databasechanges_,lastcopy_}
+    paths: +folder +data internal/control/cluster/{actions,logins,updates}/ test/e2e/{databases_,databasechanges_,lastcopy_,postgresql_}
     parts:
       - name: postgresql-faults
         minutes: 15

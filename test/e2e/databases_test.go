@@ -47,6 +47,7 @@ func TestDatabases(t *testing.T) {
 		{"postgresql", 1, 0, []mishap{
 			{"viewer", restrainViewer}, {"crowded", crowdPostgreSQL}, {"busy backup", backUpBusyPostgreSQL}, {"bad images", upgradeToBadImages},
 			{"extensions", extendPostgreSQL}, {"restored logins", restoreLogins}, {"rollback", rollBackPostgreSQL},
+			{"abandoned claim", abandonClaim},
 		}},
 		{"valkey", 1, 1, []mishap{
 			{"torn log", tearValkeyLog}, {"empty primary", emptyValkey}, {"full disk", fillValkey}, {"slow load", loadValkeySlowly},

@@ -144,6 +144,27 @@ func (d database) uploadBroken(t *testing.T, version string) string {
 	})
 }
 
+// abandonClaim creates a cluster in which somebody has claimed the creation of the database, and is gone.
+func abandonClaim(t *testing.T, d database) {
+	const claimFirst = `mkdir -p /etc/systemd/system/patroni.service.d
+cat >/etc/systemd/system/patroni.service.d/claim.conf <<'END'
+[Service]
+ExecStartPre=+sh -c '. /etc/patroni/etcdctl.env; etcdctl put /service/main/initialize ""'
+END
+systemctl daemon-reload
+sed 's/,$//' >/etc/etcd/members.env`
+
+	image := d.uploadChanged(t, "v17.0.9", func(files map[string]string) {
+		files["scripts/found.sh"] = "#!/bin/sh\n" + claimFirst
+		files["kind.yaml"] = strings.Replace(files["kind.yaml"], "sed 's/,$//' >/etc/etcd/members.env", "scripts/found.sh", 1)
+	})
+
+	d.b.run(t, 4*time.Minute, "cluster", "create", "-n", "claimed", "-k", "POSTGRESQL", "-i", image, "-v", "small",
+		"--role", "server=1", "--data-disk-size", "1")
+	onNode(t, d.b, "claimed", "claimed-server-0", "journalctl --unit patroni | grep 'waiting for leader to bootstrap'")
+	d.b.run(t, 10*time.Minute, "cluster", "delete", "claimed", "--delete-volumes")
+}
+
 // uploadChanged adds a copy of the image with another version and definition.
 func (d database) uploadChanged(t *testing.T, version string, change func(files map[string]string)) string {
 	t.Helper()

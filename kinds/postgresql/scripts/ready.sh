@@ -1,7 +1,14 @@
 #!/bin/sh
 . scripts/common.sh
+. scripts/claim.sh
+
 # Asking for the state would take CPU from the start of Patroni, and from the copy.
-[ -e /data/postgresql/global/pg_control ] || { echo "PostgreSQL does not serve yet; it has no complete database" >&2 && exit 1; }
+if [ ! -e /data/postgresql/global/pg_control ]; then
+  release_abandoned_claim
+  echo "PostgreSQL does not serve yet; it has no complete database" >&2
+  exit 1
+fi
+
 state=$(state)
 if [ "$state" = serving ]; then
   standby=$(sql 'SELECT pg_is_in_recovery()')
