@@ -80,7 +80,7 @@ func readJobs() (int64, error) {
 
 	jobs, err := input.Count(text)
 	if err != nil || jobs < 1 || jobs > most {
-		return 0, fmt.Errorf("JOBS is %q; want a whole number from 1 to %d, such as JOBS=3", text, most)
+		return 0, fmt.Errorf("JOBS is %q; want a whole number from 1 to %d, such as JOBS=2", text, most)
 	}
 
 	return jobs, nil

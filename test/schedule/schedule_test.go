@@ -294,7 +294,7 @@ func TestBadInput(t *testing.T) {
 	}
 
 	t.Setenv("JOBS", "many")
-	if err := l.try("run restores"); err == nil || !strings.Contains(err.Error(), "such as JOBS=3") {
+	if err := l.try("run restores"); err == nil || !strings.Contains(err.Error(), "such as JOBS=2") {
 		t.Errorf("got %v, want an example of JOBS", err)
 	}
 
