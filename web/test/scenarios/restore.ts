@@ -87,4 +87,23 @@ export default [
       await remove(page, "ledger");
     },
   },
+  {
+    name: "a shorter interval keeps the change log, and a shorter retention needs a confirmation",
+    as: "owner",
+    async run(page) {
+      await page.goto("/clusters/new");
+      await fill(page, { Name: "journal", Project: "acme / web", Type: "Message queue" });
+      await button(page, "Create cluster").click();
+      await seeState(page, "Ready");
+      await link(tabs(page), "Backups").click();
+
+      await act(page, "Change schedule", { "Minutes between": "5" });
+      await see(page, /every 5 minutes.*keeps all changes for 24 hours/);
+
+      await act(page, "Change schedule", { "Minutes of changes": "120", Type: "journal" });
+      await see(page, "keeps all changes for 2 hours");
+
+      await remove(page, "journal");
+    },
+  },
 ] satisfies Scenario[];
