@@ -36,7 +36,12 @@ func (c *Cluster) mayLeave(n *Node) bool {
 }
 
 func neededForQuorum(n *Node) bool {
-	return !isWorker(n) && n.Known && n.Departure != Dismissed && !n.group.HoldsWithout(n)
+	neverCounted := !n.Voter && !n.Up && n.Departure == Staying
+	if isWorker(n) || !n.Known || neverCounted || n.Departure == Dismissed {
+		return false
+	}
+
+	return !n.group.HoldsWithout(n)
 }
 
 // awaitsSuccessor reports whether a node that is being replaced is still of use, and the wanted
