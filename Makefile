@@ -245,7 +245,7 @@ REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|$(LARGE_STORE
 HEAVY := ./cmd/pleiad ./internal/cli ./internal/api ./internal/api/compat ./internal/imagefile ./internal/manual \
   ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
 
-PLAIN := $(CONTROL) $(PURE) ./internal/devbox ./test/photon ./test/files ./test/uplink
+PLAIN := $(CONTROL) $(PURE) ./internal/devbox ./test/photon ./test/files ./test/uplink ./test/simulation
 RACED = $(filter-out $(call list,$(PLAIN) $(HEAVY) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))
 # These tests read the repository through other programs, which Go's test cache does not see.
 UNCACHED := ./test/house ./test/manual ./test/released ./test/schedule

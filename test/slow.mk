@@ -263,6 +263,14 @@ soak: ## inject random faults, also for a time in SOAK; see docs/develop/testing
 	$(if $(filter kinds,$(PART)),,$(RACE) -count=1 -timeout 0 -v -run 'TestSoak|TestContention' $(CONTROL))
 	$(if $(filter controller,$(PART)),,$(TEST) -count=1 -timeout 0 -run 'TestConverges|TestQuorum|TestTellsTheTruth' ./internal/kind/...)
 
+.PHONY: simulate
+simulate: export PLEIAD_MOVES = $(or $(MOVES),1000000)
+simulate: export PLEIAD_SEED = $(SEED)
+simulate: export PLEIAD_PAIRS = 1
+simulate: go ## simulate operations that meet on one cluster: MOVES moves from SEED, and each pair; see docs/develop/simulation.md
+	$(if $(filter pairs,$(PART)),,$(TEST) -count=1 -timeout 0 -v -run TestSeeds ./test/simulation)
+	$(if $(filter seeds,$(PART)),,$(TEST) -count=1 -timeout 0 -run TestPairs ./test/simulation)
+
 .PHONY: vulncheck
 vulncheck: ## look for known vulnerabilities in the modules, and in the programs of a node
 	@hack/install go curl

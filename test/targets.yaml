@@ -186,6 +186,14 @@ targets:
       - {name: controller, minutes: 12, paths: internal/control/, with: {SOAK: 5m}}
       - {name: kinds, minutes: 12, paths: internal/kind/, with: {SOAK: 1m}}
 
+  - target: simulate
+    shows: operations and faults that meet on one cluster, from new seeds and in pairs
+    protects: repair
+    days: 14
+    parts:
+      - {name: seeds, minutes: 3, paths: "internal/control/ internal/kind/ test/simulation/"}
+      - {name: pairs, minutes: 15, paths: "internal/control/cluster/ internal/kind/lifecycle/"}
+
   - target: fuzz
     shows: each parser takes ten seconds of new inputs
     protects: repair

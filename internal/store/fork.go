@@ -11,7 +11,7 @@ import (
 // Fork returns a copy of the store that exists only in memory, for trying changes out. It has no audit
 // log and no finished tasks, which can be most of a store and on which no operation depends.
 //
-// A fork supports only reads and Update. It needs no Close.
+// A fork supports only reads and updates. It needs no Close.
 func (s *Store) Fork() *Store {
 	objects, rev := s.cache.export(func(object any) bool {
 		switch o := object.(type) {
@@ -60,6 +60,9 @@ func (f *fork) update(ctx context.Context, fn func(*Tx) error) (Revision, error)
 	}
 	if ops, size := tx.own.size(); ops >= embeddedTxnOps || size > embeddedTxnBytes {
 		return 0, fmt.Errorf("%w: %d operations, about %d bytes", ErrTooLarge, ops, size)
+	}
+	if len(tx.own.writes) == 0 {
+		return f.cache.revision(), nil
 	}
 	rev := f.cache.revision() + 1
 	var changes []change

@@ -117,16 +117,20 @@ type Fenced struct {
 	committer *committer
 	keys      *keyManager
 	ownership *Ownership
+	fork      *fork
 }
 
 // Fenced returns a writer whose commits succeed only while o lasts. This protects the
-// store only; anything done elsewhere must be safe to repeat.
+// store only; anything done elsewhere must be safe to repeat. A fork has no other owners, and ignores o.
 func (s *Store) Fenced(o *Ownership) *Fenced {
-	return &Fenced{committer: s.committer, keys: s.keys, ownership: o}
+	return &Fenced{committer: s.committer, keys: s.keys, ownership: o, fork: s.fork}
 }
 
 // Update is like Store.Update, but returns ErrFenced if the ownership is lost. Updates in
 // one group may have different owners; a lost ownership fails only its own updates.
 func (f *Fenced) Update(ctx context.Context, group string, fn func(*Tx) error) (Revision, error) {
+	if f.fork != nil {
+		return f.fork.update(ctx, fn)
+	}
 	return f.committer.update(ctx, group, f.ownership, fn)
 }

@@ -263,7 +263,7 @@ func (s *Store) Close() error {
 func (s *Store) Failed() <-chan error { return s.life.failed }
 
 // Shared reports whether other processes may write to this etcd.
-func (s *Store) Shared() bool { return s.etcd.shared() }
+func (s *Store) Shared() bool { return s.fork == nil && s.etcd.shared() }
 
 // Update runs fn and commits its writes if nothing that fn has read changed in the
 // meantime. Otherwise it waits a little and runs fn again. fn must not block, call Update

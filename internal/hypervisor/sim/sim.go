@@ -263,6 +263,16 @@ func (h *Host) Has(id string) bool {
 	return h.vms[id] != nil
 }
 
+// Boot returns a number that changes whenever a VM starts, or 0 if the VM does not run.
+func (h *Host) Boot(id string) int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if v := h.vms[id]; v != nil && v.power == hypervisor.Running {
+		return v.boots
+	}
+	return 0
+}
+
 // Specs returns the specs of all our VMs in no particular order.
 func (h *Host) Specs() []hypervisor.VMSpec {
 	h.mu.Lock()

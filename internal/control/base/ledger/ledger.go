@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"math/rand/v2"
 	"net/netip"
 	"sync"
 
@@ -34,6 +35,9 @@ var (
 // Ledger finds room on hosts and in subnets, and reserves it.
 type Ledger struct {
 	tasks.Base
+	// Seed breaks the ties between hosts. A simulation replaces it, so that its runs can be repeated.
+	Seed func() uint64
+
 	drivers hypervisor.Connectors
 	cursors cursors
 	claims  claims
@@ -44,7 +48,7 @@ type Ledger struct {
 // New returns a Ledger for hosts of these drivers.
 func New(base tasks.Base, drivers hypervisor.Connectors) *Ledger {
 	return &Ledger{
-		Base: base, drivers: drivers,
+		Base: base, Seed: rand.Uint64, drivers: drivers,
 		cursors: cursors{at: map[string]netip.Addr{}},
 		claims:  claims{ended: make(chan struct{})},
 		fleet:   placement.NewFleet(placement.DefaultPolicy),

@@ -103,7 +103,7 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 			return nil, err
 		}
 		l.claims.begin()
-		places, err := l.fleet.Place(r, rand.NewPCG(rand.Uint64(), rand.Uint64()))
+		places, err := l.fleet.Place(r, rand.NewPCG(l.Seed(), l.Seed()))
 		if err == nil {
 			return places, nil
 		}

@@ -25,6 +25,9 @@ func (m *Manual) Reconcile(ctx context.Context, noun, id string) (again time.Dur
 	return m.session.reconcile(ctx, key{noun, id})
 }
 
+// Nouns returns all reconcilers.
+func (m *Manual) Nouns() []Noun { return m.session.nouns }
+
 // Writer returns the writer that the reconcilers get.
 func (m *Manual) Writer() *Writer { return m.session.shards[0].writer }
 

@@ -78,8 +78,14 @@ func End(t *model.Task, cause *model.Error, now int64) {
 	Finish(t, now)
 }
 
-// Fail marks a task as failed and records the cause in the given step.
+// Fail marks a task as failed and records the cause in the given step. A task can outlast its steps, and
+// CurrentStep is then "". The last step gets the cause in that case.
 func Fail(t *model.Task, operation string, cause *model.Error, now int64) {
+	if operation == "" && len(t.Steps) > 0 {
+		last := &t.Steps[len(t.Steps)-1]
+		last.State, operation = model.TaskStarted, last.Operation
+	}
+
 	SetStep(t, operation, model.TaskError, "", cause, now)
 	t.State, t.EndTime = model.TaskError, now
 	if t.StartedTime == 0 {

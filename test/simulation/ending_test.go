@@ -1,0 +1,156 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// patience is how long an operator waits for the cluster before they act.
+const patience = time.Hour
+
+// finish ends the faults, and applies the rules that hold afterwards.
+func (w *world) finish() {
+	w.heal()
+	w.reopenHosts()
+	w.wait(patience, w.isSettled)
+
+	// After a fault, an operator does what the cluster's conditions advise.
+	advice := []string{"cluster resume db", "cluster recover db", "cluster resume db", "cluster recover db --backup newest", "cluster resume db"}
+	for _, command := range advice {
+		if (w.harmed || w.delayed) && !w.isSettled() && w.send("pleiad "+command) == nil {
+			w.wait(patience, w.isSettled)
+		}
+	}
+
+	if !w.isSettled() && w.isBeyondRepair() {
+		_ = w.send("pleiad cluster delete db") // it may be under way
+		w.wait(patience, w.isSettled)
+	}
+	if !w.isSettled() {
+		fail(ruleProgress, "the cluster does not settle:\n%s", w.describe())
+	}
+
+	w.checkOutcomes()
+	w.audit()
+}
+
+// reopenHosts cancels evacuations that leave too little room, or that wait for a disk which was set aside.
+func (w *world) reopenHosts() {
+	w.wait(10*time.Minute, w.isSettled)
+	for _, name := range hosts {
+		if h := must(store.Hosts.Get(w.store, w.in.ids[name])); h.State != model.HostReady && !w.mustLeave(name) {
+			check(w.send("pleiad host exit-maintenance " + name))
+		}
+	}
+}
+
+// mustLeave reports whether an evacuation has yet to move a node, and has room for it.
+func (w *world) mustLeave(host string) bool {
+	hasRoom := slices.ContainsFunc(hosts, func(name string) bool {
+		return must(store.Hosts.Get(w.store, w.in.ids[name])).State == model.HostReady
+	})
+	return hasRoom && slices.ContainsFunc(w.existing(), func(n *node) bool { return n.vm.Host == host })
+}
+
+// isBeyondRepair reports whether faults have taken a majority of the voters for good, and there is no backup.
+func (w *world) isBeyondRepair() bool {
+	lost := 0
+	for _, n := range w.voters {
+		if n.harmed && !w.fleet.Host(n.vm.Host).Has(n.vm.Instance()) && n.volume() == n.vm.ID {
+			lost++
+		}
+	}
+	return w.newestBackup() == "" && (w.destroyed || lost > 0 && 2*lost >= len(w.voters))
+}
+
+// isSettled reports whether no task runs, and the cluster is deleted or has exactly the wanted nodes, which all serve.
+func (w *world) isSettled() bool {
+	cl := w.cluster()
+	if len(w.openTasks()) > 0 || cl == nil {
+		return len(w.openTasks()) == 0
+	}
+
+	isAmiss := func(n *node) bool { return !n.wanted || !n.serves() }
+	return cl.State == model.ClusterReady && len(w.voters) == cl.ControlPlane.Count && !slices.ContainsFunc(w.existing(), isAmiss)
+}
+
+// checkOutcomes compares the cluster with the last request of each sort.
+func (w *world) checkOutcomes() {
+	cl := w.cluster()
+	if cl == nil {
+		return
+	}
+
+	if size, ok := w.lastCompleted("pleiad cluster resize db --control-plane"); ok && size != strconv.Itoa(cl.ControlPlane.Count) {
+		fail(ruleOutcome, "got %d control plane nodes, want %s", cl.ControlPlane.Count, size)
+	}
+	if version, ok := w.lastCompleted("pleiad cluster upgrade db --skip-checks --image-id"); ok && !w.hasChecked() {
+		if slices.ContainsFunc(w.existing(), func(n *node) bool { return n.vm.SourceImageID != w.imageID(version) }) {
+			fail(ruleOutcome, "got a node of another image, want %s", version)
+		}
+	}
+
+	want := ""
+	for _, a := range w.accepted {
+		if value, ok := strings.CutPrefix(a.line, "pleiad cluster update db --set "+w.profile.setting+"="); ok && a.task.State == model.TaskCompleted {
+			want = value
+		}
+	}
+	got := cl.Settings[w.profile.setting]
+	if got != want && slices.Contains(w.profile.values, got) && !w.harmed && !w.delayed {
+		fail(ruleOutcome, "got %s=%s, want %s", w.profile.setting, got, cmp.Or(want, "the default"))
+	}
+}
+
+// hasChecked reports whether a check may have started an upgrade of its own.
+func (w *world) hasChecked() bool {
+	return slices.ContainsFunc(w.accepted, func(a accepted) bool { return a.task.Operation == model.OpCheckUpgrade })
+}
+
+// lastCompleted returns the argument of the last request with a command, if that has succeeded.
+func (w *world) lastCompleted(command string) (string, bool) {
+	for _, a := range slices.Backward(w.accepted) {
+		if args, ok := strings.CutPrefix(a.line, command); ok {
+			return strings.Fields(args)[0], a.task.State == model.TaskCompleted
+		}
+	}
+	return "", false
+}
+
+// auditor turns the complaints of an audit into a violation.
+type auditor struct{ testing.TB }
+
+func (auditor) Error(args ...any) { fail(ruleAudit, "%s", fmt.Sprint(args...)) }
+
+func (w *world) audit() { (&controltest.World{T: auditor{w.in.T}, Store: w.store}).Audit() }
+
+// describe shows the cluster as Pleiad sees it, and its nodes as they are.
+func (w *world) describe() string {
+	var b strings.Builder
+	if cl := w.cluster(); cl != nil {
+		fmt.Fprintln(&b, cl.State, cl.ErrorReason)
+		for _, c := range cl.Conditions {
+			if c.Status != "True" || strings.Contains(c.Message, "; ") {
+				fmt.Fprintf(&b, "%s %s: %s\n", c.Type, c.Status, c.Message)
+			}
+		}
+	}
+
+	for _, t := range w.openTasks() {
+		fmt.Fprintln(&b, controltest.Describe(t))
+	}
+	for _, n := range w.existing() {
+		fmt.Fprintf(&b, "%s on %s: %s, wanted %t, boot %d, votes %t, %+v\n",
+			n.name(), n.vm.Host, n.vm.State, n.wanted, n.boot, slices.Contains(w.voters, n), n.program)
+	}
+	return b.String()
+}

@@ -1,0 +1,118 @@
+package simulation
+
+import (
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// explore makes up a script while it plays it. Each seed leaves out some sorts of moves, which makes the others meet more often.
+func (in *installation) explore(seed uint64) result {
+	r := rand.New(rand.NewPCG(seed, 0))
+	p := pick(r, slices.Concat(profiles[:1], profiles[:3], profiles))
+	first := creation(p, pick(r, []int{1, 1, 1, 3, 3, 3, 5}), pick(r, []int{0, 0, 1, 2}))
+
+	return in.run(first, func(w *world) iter.Seq[string] {
+		e := explorer{w: w, r: r, injects: r.IntN(3) == 0, holds: []string{pick(r, holds), pick(r, []string{"boot", "start", "drain", "leave"})}}
+		for len(e.requests) < 2 {
+			e.requests = slices.DeleteFunc(slices.Clone(requests), e.leavesOut)
+		}
+		return e.lines
+	})
+}
+
+type explorer struct {
+	w        *world
+	r        *rand.Rand
+	requests []request
+	holds    []string
+	injects  bool
+}
+
+func (e explorer) leavesOut(r request) bool {
+	if r.operation == "DELETE_CLUSTER" {
+		return e.r.IntN(20) > 0
+	}
+	return e.r.IntN(3) > 0
+}
+
+func (e explorer) lines(yield func(string) bool) {
+	var opening []string
+	if e.r.IntN(10) > 0 { // otherwise the moves meet the creation
+		opening = []string{"wait 5s", "pleiad cluster backup create db", "wait 5s"}
+	}
+	for _, line := range opening {
+		if !yield(line) {
+			return
+		}
+	}
+
+	for range 10 + e.r.IntN(30) {
+		if e.w.cluster() == nil || !yield(e.next()) {
+			return
+		}
+	}
+}
+
+func (e explorer) next() string {
+	switch n := e.r.IntN(100); {
+	case n < 42:
+		return e.w.commandFor(pick(e.r, e.requests), e.r)
+	case n < 58:
+		return fmt.Sprint("work ", 1+e.r.IntN(pick(e.r, []int{30, 150, 600})), " ", e.r.IntN(1000))
+	case n < 72:
+		return "wait 5s"
+	case n < 75:
+		return "wait " + pick(e.r, []string{"20s", "1m", "1m", "6m", "6m", "20m", "3h", "72h", "6000h"})
+	case n < 86:
+		return "hold " + pick(e.r, e.holds)
+	case n < 91:
+		return "release " + pick(e.r, e.holds)
+	case n < 94 || !e.injects:
+		return pick(e.r, []string{"restart-server", "kill-server"})
+	}
+
+	node := chooseNode(e.w, e.r)
+	return pick(e.r, []string{"vanish " + node, "crash-loop " + node, "crash-host " + chooseHost(e.w, e.r), "refuse-starts", "heal"})
+}
+
+func (w *world) commandFor(req request, r *rand.Rand) string {
+	line := "pleiad " + req.command
+	if req.choose != nil {
+		line += " " + req.choose(w, r)
+	}
+	return strings.TrimSpace(line)
+}
+
+// shrink drops and simplifies lines for as long as the same rule breaks.
+func (in *installation) shrink(failed result) result {
+	try := func(s script) bool {
+		r := in.replay(s)
+		if r.violation == nil || r.rule != failed.rule {
+			return false
+		}
+		failed = r
+		return true
+	}
+
+	for size := len(failed.script) / 2; size > 0; size /= 2 {
+		for i := len(failed.script) - size; i > 0; i -= size {
+			if i+size <= len(failed.script) {
+				try(slices.Delete(slices.Clone(failed.script), i, i+size))
+			}
+		}
+	}
+
+	// A pause does not depend on the order of the reconcilers, so a stored script lasts longer with it.
+	for i := len(failed.script) - 1; i > 0; i-- {
+		if i >= len(failed.script) || try(slices.Delete(slices.Clone(failed.script), i, i+1)) {
+			continue
+		}
+		if strings.HasPrefix(failed.script[i], "work") {
+			try(slices.Replace(slices.Clone(failed.script), i, i+1, "wait 5s"))
+		}
+	}
+	return failed
+}

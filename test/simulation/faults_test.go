@@ -1,0 +1,103 @@
+package simulation
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/hypervisor/sim"
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+const (
+	// noticeWithin is how long Pleiad may act as if a fault had not happened.
+	noticeWithin = 90 * time.Second
+	// harmlessDelay is how long a step can be held before that is a fault.
+	harmlessDelay = 40 * time.Second
+)
+
+// holds are the points at which nodes can be held: their boot, the start of their program, and the verbs of steps.
+var holds = []string{"boot", "start", "join", "drain", "demote", "leave", "remove", "settings", "save", "load", "action"}
+
+// faults is what a script has done to the cluster.
+type faults struct {
+	held    map[string]bool
+	heldFor time.Duration
+	// refusesStarts makes the hosts fail to start VMs. dying ends the server after its next write.
+	refusesStarts, dying bool
+	// harmed is set once something has broken, and delayed once something has taken long enough to fail.
+	harmed, delayed bool
+	lastFault       time.Time
+}
+
+func (w *world) onHostCall(_ context.Context, call sim.Call, moment sim.Moment) error {
+	if w.refusesStarts && call.Op == "StartVM" && moment == sim.Before {
+		w.harm()
+		return model.Errorf(model.CodeHypervisorError, "the VM cannot start")
+	}
+	return nil
+}
+
+// harm records a fault, and the nodes that it hits.
+func (w *world) harm(nodes ...*node) {
+	w.harmed, w.lastFault = true, w.now
+	for _, n := range nodes {
+		n.harmed = true
+	}
+}
+
+// noteDelay counts the time for which steps are held. A step that was held may be based on what Pleiad knew before a fault.
+func (w *world) noteDelay(d time.Duration) {
+	if len(w.held) == 0 {
+		return
+	}
+
+	w.heldFor += d
+	w.delayed = w.delayed || w.heldFor > harmlessDelay
+	if w.harmed || w.delayed {
+		w.lastFault = w.now
+	}
+}
+
+func (w *world) faultIsRecent() bool { return w.now.Sub(w.lastFault) < noticeWithin }
+
+// vanish deletes a VM behind Pleiad's back. Its data disk stays.
+func (w *world) vanish(n *node) {
+	w.harm(n)
+	w.fleet.Host(n.vm.Host).Remove(n.vm.Instance())
+	delete(w.data, n.vm.ID)
+	if !w.isStored(w.acknowledged) {
+		w.acknowledged, w.destroyed = nil, true
+	}
+}
+
+func (w *world) crashHost(name string) {
+	w.harm()
+	w.fleet.Host(name).Crash()
+	for _, n := range w.nodes {
+		if n.vm.Host == name {
+			w.harm(n)
+		}
+	}
+}
+
+// release ends the named holds, or else all.
+func (w *world) release(names ...string) {
+	maps.DeleteFunc(w.held, func(name string, _ bool) bool { return len(names) == 0 || slices.Contains(names, name) })
+	if len(w.held) == 0 {
+		w.heldFor = 0
+	}
+}
+
+// heal ends all faults that can end.
+func (w *world) heal() {
+	w.release()
+	w.refusesStarts, w.dying = false, false
+	for _, name := range hosts {
+		w.fleet.Host(name).SetDown(false)
+	}
+	for _, n := range w.nodes {
+		n.crashing = false
+	}
+}

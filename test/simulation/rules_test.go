@@ -1,0 +1,134 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// Names of the rules. A script shrinks only to one that breaks the same rule.
+const (
+	ruleData      = "data"
+	ruleQuorum    = "quorum"
+	ruleSuccessor = "successor"
+	ruleRefusal   = "refusal"
+	ruleTask      = "task"
+	ruleProgress  = "progress"
+	ruleOutcome   = "outcome"
+	ruleAudit     = "audit"
+	rulePanic     = "panic"
+)
+
+// violation is a broken rule. It ends the run.
+type violation struct{ rule, text string }
+
+func fail(rule, format string, args ...any) { panic(&violation{rule, fmt.Sprintf(format, args...)}) }
+
+// ledger is what users have asked for.
+type ledger struct {
+	accepted []accepted
+	// destroyed is set if a fault has taken the last copy of a write.
+	destroyed bool
+}
+
+// accepted is a request that has a task.
+type accepted struct {
+	line string
+	// task is the last record that the store had.
+	task *model.Task
+}
+
+func (w *world) openTasks() (open []*model.Task) {
+	for _, a := range w.accepted {
+		if !a.task.State.Finished() {
+			open = append(open, a.task)
+		}
+	}
+	return open
+}
+
+// discardsData reports whether a user has given up the cluster's present data.
+func (w *world) discardsData() bool {
+	cl := w.cluster()
+	return cl == nil || cl.State == model.ClusterPendingDelete || cl.Restore != nil || cl.Recovery != nil
+}
+
+// isStored reports whether a disk that exists has a write.
+func (w *world) isStored(entry *write) bool {
+	for id, log := range w.data {
+		if d, err := store.Disks.Get(w.store, id); err == nil && !d.Deleting && log.includes(entry) {
+			return true
+		}
+	}
+	return entry == nil || slices.ContainsFunc(w.nodes, func(n *node) bool {
+		return w.data[n.vm.ID].includes(entry) && w.fleet.Host(n.vm.Host).Has(n.vm.Instance())
+	})
+}
+
+// checkMove applies the rules that hold after each move.
+func (w *world) checkMove(before quorum) {
+	w.checkTasks()
+	if w.discardsData() {
+		return
+	}
+
+	if w.primary != nil && !w.data[w.primary.volume()].includes(w.acknowledged) {
+		fail(ruleData, "%s serves without an acknowledged write", w.primary.name())
+	}
+	if w.primary == nil && !w.isStored(w.acknowledged) {
+		fail(ruleData, "no disk has the last acknowledged write")
+	}
+
+	after := w.quorum()
+	founding := after.voters > before.voters
+	if before.voters >= 3 && before.holds() && !after.holds() && !founding && !w.faultIsRecent() {
+		fail(ruleQuorum, "%d of %d voters worked, and now %d of %d do", before.working, before.voters, after.working, after.voters)
+	}
+}
+
+// checkDrain is called when a node loses its work.
+func (w *world) checkDrain(n *node) {
+	heir := n.successor
+	for heir != nil && !heir.wanted {
+		heir = heir.successor
+	}
+	if heir == nil || n.wanted || n.harmed || !n.serves() || w.discardsData() {
+		return
+	}
+
+	if !heir.registered && heir == n.successor {
+		fail(ruleSuccessor, "%s is drained, although its successor %s has not booted", n.name(), heir.name())
+	}
+}
+
+// checkTasks follows the users' tasks. Only a fault, a bad value or another request may make one fail.
+func (w *world) checkTasks() {
+	for i, a := range w.accepted {
+		if a.task.State.Finished() {
+			continue
+		}
+
+		t := must(store.Tasks.Get(w.store, a.task.ID))
+		w.accepted[i].task = t
+		if t.State == model.TaskError && !w.harmed && !w.delayed && !w.isExcused(a.line, t) {
+			fail(ruleTask, "%q has failed without a fault: %s", a.line, controltest.Describe(t))
+		}
+	}
+}
+
+func (w *world) isExcused(line string, t *model.Task) bool {
+	if w.setsBadValue(line) || t.Operation == model.OpCheckUpgrade {
+		return true
+	}
+	return slices.ContainsFunc(t.Steps, func(s model.Step) bool {
+		return len(s.Errors) > 0 && slices.Contains([]model.Code{model.CodeTaskCanceled, model.CodeConcurrentTask}, s.Errors[0].Code)
+	})
+}
+
+func (w *world) setsBadValue(line string) bool {
+	return strings.HasSuffix(line, w.profile.setting+"="+w.profile.badValue())
+}

@@ -1,0 +1,154 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// script has one move, or one series of moves, on each line. The first line creates the cluster.
+type script []string
+
+func (s script) String() string { return strings.Join(s, "\n") }
+
+func creation(p profile, voters, workers int) string {
+	return fmt.Sprintf("pleiad cluster create db --type %s --control-plane %d --workers %d", p.name, voters, workers)
+}
+
+// result is the end of a run.
+type result struct {
+	*violation
+	script script
+	moves  int
+	// trace has what happened at each line.
+	trace []string
+}
+
+func (r result) String() string {
+	return fmt.Sprintf("the rule %q is broken: %s\n\n%s", r.rule, r.text, strings.Join(r.trace, "\n"))
+}
+
+func (in *installation) replay(s script) result {
+	return in.run(s[0], func(*world) iter.Seq[string] { return slices.Values(s[1:]) })
+}
+
+// run creates a cluster, and plays the lines, which can depend on its state.
+func (in *installation) run(first string, lines func(*world) iter.Seq[string]) (r result) {
+	words := strings.Fields(first)
+	dir := must(os.MkdirTemp("", "simulation"))
+	w := newWorld(in, profiles[slices.IndexFunc(profiles, func(p profile) bool { return p.name == words[5] })], dir)
+	defer func() {
+		r.violation, r.moves = asViolation(recover()), w.moves
+		w.close()
+		check(os.RemoveAll(dir))
+	}()
+
+	r.script, r.trace = script{first}, []string{first}
+	w.create(first, must(strconv.Atoi(words[7])), must(strconv.Atoi(words[9])))
+
+	for line := range lines(w) {
+		r.script, r.trace = append(r.script, line), append(r.trace, line)
+		if err := w.play(line); err != nil {
+			r.trace[len(r.trace)-1] += " # " + model.AsError(err).Message
+		}
+	}
+	w.finish()
+	return r
+}
+
+func asViolation(recovered any) *violation {
+	if v, ok := recovered.(*violation); ok || recovered == nil {
+		return v
+	}
+	return &violation{rulePanic, fmt.Sprintf("%v\n%s", recovered, debug.Stack())}
+}
+
+func (w *world) create(line string, voters, workers int) {
+	task := must(w.Clusters.CreateCluster(context.Background(), w.in.Project, model.ClusterCreateSpec{
+		Name: clusterName, Type: w.profile.clusterType, ImageID: w.imageID(images[0]), ControlPlaneCount: &voters, WorkerCount: &workers,
+	}))
+	w.clusterID, w.accepted = task.Entity.ID, []accepted{{line, task}}
+}
+
+// play carries out one line. The error is the refusal of a request.
+func (w *world) play(line string) error {
+	words := strings.Fields(line)
+	switch words[0] {
+	case "pleiad":
+		return w.send(line)
+	case "work":
+		w.work(must(strconv.Atoi(words[1])), must(strconv.ParseUint(words[2], 10, 64)))
+	case "rounds":
+		for range must(strconv.Atoi(words[1])) {
+			w.playRound()
+		}
+	case "wait":
+		w.wait(must(time.ParseDuration(words[1])), nil)
+	case "hold":
+		w.held[words[1]] = true
+	case "release":
+		w.release(words[1:]...)
+	case "heal":
+		w.heal()
+	case "restart-server":
+		w.startServer()
+	case "kill-server":
+		w.dying = true
+	default:
+		return w.inject(words[0], words[len(words)-1])
+	}
+	return nil
+}
+
+func (w *world) inject(fault, name string) error {
+	switch n := w.nodeNamed(name); {
+	case fault == "refuse-starts":
+		w.refusesStarts = true
+	case fault == "crash-host":
+		w.crashHost(name)
+	case n == nil:
+		return errNoSuchObject
+	case fault == "vanish":
+		w.vanish(n)
+	case fault == "crash-loop":
+		w.harm(n)
+		n.crashing, n.starting = true, true
+	default:
+		panic("simulation: unknown move " + fault)
+	}
+
+	w.followVMs()
+	w.elect()
+	return nil
+}
+
+// send makes a request, as one move.
+func (w *world) send(line string) (err error) {
+	i := slices.IndexFunc(requests, func(r request) bool { return strings.HasPrefix(line, "pleiad "+r.command) })
+	args := strings.Fields(strings.TrimPrefix(line, "pleiad "+requests[i].command))
+
+	w.move(func() {
+		before := w.store.Revision()
+		var task *model.Task
+		task, err = requests[i].send(context.Background(), w, args)
+
+		switch {
+		case err == nil:
+			w.accepted = append(w.accepted, accepted{line, task})
+			check(w.Ledger.Refresh())
+		case model.AsError(err).Code == model.CodeInternalError:
+			fail(ruleRefusal, "%q has an internal error: %v", line, err)
+		case w.store.Revision() != before:
+			fail(ruleRefusal, "%q has changed something, although it was refused: %v", line, err)
+		}
+	})
+	return err
+}

@@ -1,0 +1,227 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/pleiad/pleiad/internal/plan"
+)
+
+// effect is what a step does in the model.
+type effect func(n *node, s plan.Step) error
+
+// verbOf returns the part of a step's id that does not name a node or a time.
+func verbOf(s plan.Step) string {
+	verb, _, _ := strings.Cut(s.ID, "/")
+	return verb
+}
+
+// effectOf returns nil for a step that just succeeds.
+func effectOf(s plan.Step) effect {
+	switch verbOf(s) {
+	case "init":
+		return (*node).found
+	case "join", "etcd", "joined":
+		return (*node).join
+	case "serve", "api", "recover", "confirm-settings", "restored", "copy-data":
+		return (*node).awaitService
+	case "configure", "tokens", "nodes", "reach", "ready":
+		return (*node).awaitPrimary
+	case "drain":
+		return (*node).drain
+	case "demote", "member":
+		return (*node).demote
+	case "remove":
+		return (*node).forget
+	case "leave":
+		return (*node).leave
+	case "settings":
+		return (*node).applySettings
+	case "remedy":
+		return (*node).remedy
+	case "action":
+		return (*node).switchOver
+	case "save":
+		return (*node).save
+	case "load":
+		return (*node).load
+	case "revive":
+		return (*node).revive
+	}
+	return nil
+}
+
+func (n *node) run(s plan.Step) error {
+	do := effectOf(s)
+	switch {
+	case do == nil:
+		return nil
+	case n.w.held[verbOf(s)]:
+		return errHeld
+	}
+	return do(n, s)
+}
+
+func (n *node) output(s plan.Step) string {
+	if s.ID == "tokens" {
+		return n.w.in.invitations[n.w.profile.name]
+	}
+	return ""
+}
+
+// subject returns the node that a leader's step is about.
+func (w *world) subject(s plan.Step) *node {
+	for _, n := range slices.Backward(w.nodes) {
+		if slices.Contains(s.Command.Env, "PLEIAD_VM="+n.vm.ID) {
+			return n
+		}
+	}
+	panic("simulation: step " + s.ID + " names no node")
+}
+
+// found keeps what the node's disk has. Nodes that found the cluster together elect one of them.
+func (n *node) found(plan.Step) error {
+	n.w.dropVoters(func(o *node) bool { return o == n || o.deleted || o.vm.PowerOff || !o.installed })
+	n.w.voters = append(n.w.voters, n)
+	n.installed, n.starting = true, true
+	return nil
+}
+
+func (n *node) join(plan.Step) error {
+	switch {
+	case n.installed:
+	case n.w.primary == nil:
+		return errBlocked
+	default:
+		n.installed, n.starting, n.copying = true, true, true
+	}
+	return nil
+}
+
+func (n *node) awaitService(plan.Step) error {
+	if !n.serves() {
+		return errBlocked
+	}
+	return nil
+}
+
+func (n *node) awaitPrimary(plan.Step) error {
+	if n.w.primary == nil {
+		return errBlocked
+	}
+	return nil
+}
+
+func (n *node) drain(s plan.Step) error {
+	w, subject := n.w, n.w.subject(s)
+	if w.primary == nil {
+		return errBlocked
+	}
+
+	w.checkDrain(subject)
+	if w.primary == subject && n.serves() {
+		w.primary = n
+	}
+	return nil
+}
+
+// demote takes a vote without asking whether the others can do without it. That is Pleiad's job.
+func (n *node) demote(s plan.Step) error {
+	subject := n.w.subject(s)
+	if n.w.primary == nil {
+		return errBlocked
+	}
+
+	subject.copying = false
+	n.w.dropVoters(func(o *node) bool { return o == subject })
+	return nil
+}
+
+func (n *node) forget(s plan.Step) error {
+	subject := n.w.subject(s)
+	if n.w.primary == nil && !n.w.profile.keepsVotes {
+		return errBlocked
+	}
+
+	subject.installed = false
+	n.w.dropVoters(func(o *node) bool { return o == subject })
+	return nil
+}
+
+func (n *node) leave(plan.Step) error {
+	n.w.checkDrain(n)
+	n.installed = false
+	return nil
+}
+
+func (n *node) applySettings(s plan.Step) error {
+	if !strings.HasPrefix(s.Title, "Apply") || !n.installed {
+		return nil
+	}
+
+	p := n.w.profile
+	isBad := slices.ContainsFunc(s.Command.Env, func(v string) bool { return strings.HasSuffix(v, p.setting+"="+p.badValue()) })
+	if p.restarts {
+		n.starting, n.misconfigured = true, isBad
+	}
+	if isBad {
+		return errors.New("the program refuses the value")
+	}
+	return nil
+}
+
+// remedy restarts the program. In Kubernetes that is the kubelet, whose containers keep running.
+func (n *node) remedy(s plan.Step) error {
+	if strings.HasPrefix(s.Title, "Restart") && !n.w.profile.isKubernetes() {
+		n.starting = true
+	}
+	return nil
+}
+
+func (n *node) switchOver(s plan.Step) error {
+	if !n.serves() {
+		return errBlocked
+	}
+
+	if strings.HasSuffix(s.Title, "switchover") {
+		n.w.primary = n
+	} else {
+		n.starting = true
+	}
+	return nil
+}
+
+func (n *node) save(s plan.Step) error {
+	if !n.serves() {
+		return errBlocked
+	}
+
+	n.w.saved[s.Transfer.BackupID] = n.w.data[n.volume()]
+	return n.w.Backups.StreamBackup(context.Background(), n.vm.ID, s.Transfer.BackupID, strings.NewReader("data"))
+}
+
+// load replaces the data of a running cluster, or in Kubernetes that of a node that will found a new one.
+func (n *node) load(plan.Step) error {
+	w, running := n.w, n.w.cluster().Restore
+	switch {
+	case running == nil:
+		return errBlocked
+	case w.profile.isKubernetes():
+	case !n.serves():
+		return errBlocked
+	default:
+		w.primary = n
+	}
+
+	w.acknowledged = w.extend(n, w.saved[running.BackupID])
+	return nil
+}
+
+func (n *node) revive(plan.Step) error {
+	w := n.w
+	w.voters, n.copying = []*node{n}, false
+	w.acknowledged = w.extend(n, w.data[n.volume()])
+	return nil
+}
