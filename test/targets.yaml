@@ -54,6 +54,7 @@ targets:
         with: {RUN: TestDatabases/postgresql3, SKIP: "TestDatabases/postgresql3/(idle|full|hung|damaged|empty)"}
       - {name: postgresql-alone, minutes: 15, paths: kinds/postgresql/, with: {RUN: TestDatabases/postgresql1}}
       - {name: valkey, minutes: 15, paths: kinds/valkey/ test/e2e/valkey_, with: {RUN: TestDatabases/valkey}}
+      - {name: meetings, minutes: 10, paths: test/e2e/arbiter_ internal/control/cluster/servicing/, with: {RUN: TestOperationsMeet}}
 
   - target: test-lost-quorum
     shows: Kubernetes and each kind with a script `revive` recover from one survivor of three, and from a backup

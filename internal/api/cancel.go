@@ -46,6 +46,8 @@ func requireStarter(ctx context.Context, s *server, t *model.Task) error {
 		return require("POST /v1/clusters/{id}/actions", t.Entity.ID)
 	case model.OpRestartNode:
 		return require("POST /v1/clusters/{id}/nodes/{node}/restart", t.Entity.ID)
+	case model.OpReplaceNode:
+		return require("POST /v1/clusters/{id}/nodes/{node}/replace", t.Entity.ID)
 	case model.OpRollOutImage:
 		return require("POST /v1/images/{id}/roll_out", t.Entity.ID)
 	case model.OpEnterMaintenance:

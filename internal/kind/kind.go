@@ -203,12 +203,15 @@ func (v View) NodeNamed(name string) *Node {
 }
 
 // Decision is what the controller must do next. The controller applies the non-empty fields in
-// this order, and then calls Decide again: first Issue; then Apply; then Stop, Remove and
-// Replace; then all others. If only Ready is set, the cluster matches its spec.
+// this order, and then calls Decide again: first Issue; then Noted and Ended; then Apply; then Stop,
+// Remove and Replace; then all others. If only Ready is set, the cluster matches its spec.
 type Decision struct {
 	// Issue requests keys, certificates and tokens. Nothing else is carried out until they
 	// have been issued.
 	Issue []Request
+	// Noted are the new and the changed records of Cluster.Disruptions, and Ended those to remove. If that list or
+	// the running backup has changed since the view was taken, nothing is carried out.
+	Noted, Ended model.Disruptions
 	// Apply sends plans to nodes, by node id. It needs to contain only the plans that changed.
 	Apply map[string]plan.Plan
 	// Stop has the ids of lost nodes to power off if their hosts allow it. They must not
@@ -257,8 +260,8 @@ type Holder struct {
 // Replacement is a node to replace.
 type Replacement struct {
 	NodeID string
-	// Why is the reason, for users.
-	Why string
+	// Operation is what the replacement is part of, and Why the reason, for users.
+	Operation, Why string
 }
 
 // Progress is the progress of one operation.

@@ -29,6 +29,7 @@ var cancelEffects = map[string]string{
 	OpUpdateCluster:        "return the cluster to its previous settings and flavors",
 	OpRunAction:            "interrupt the action, and leave what it has done",
 	OpRestartNode:          "stop waiting for the node, which restarts anyway",
+	OpReplaceNode:          "keep the old node, unless it has begun to leave",
 	OpRollOutImage:         "start no more upgrades, and let the running ones finish",
 	OpCreateBackup:         "discard the backup",
 	OpCreateVM:             "delete the VM",
@@ -49,10 +50,8 @@ func (t *Task) CancelEffect() (string, error) {
 		return effect, nil
 	case strings.HasPrefix(t.Operation, "DELETE_"):
 		why = "a deletion cannot be undone"
-	case t.Operation == "RESTORE_CLUSTER":
+	case t.Operation == OpRestore:
 		why, next = "the restore has begun to replace the control plane", "wait until it ends, or restore another backup"
-	case t.Operation == OpReplaceNode:
-		why = "a new node has already taken the old one's place"
 	case t.Operation == OpRecover:
 		why = "the recovery has given up the cluster's former nodes"
 	case t.Operation == OpCancel:

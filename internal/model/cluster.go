@@ -120,6 +120,8 @@ type Cluster struct {
 	Update         *RunningUpdate   `json:"runningUpdate,omitempty" client:"-"`
 	Action         *RunningAction   `json:"runningAction,omitempty" client:"-"`
 	Restart        *RunningRestart  `json:"runningRestart,omitempty" client:"-"`
+	// Disruptions are written in the transaction that decides them.
+	Disruptions Disruptions `json:"disruptions,omitempty" client:"-" doc:"Why nodes are down or leaving."`
 	// PreviousSize is set from the start of a resize until the cluster is ready again.
 	PreviousSize *ClusterSize `json:"previousSize,omitempty" client:"-" doc:"Size to which canceling the resize returns the cluster."`
 	// ForceDrain removes nodes without regard to disruption budgets.

@@ -68,7 +68,8 @@ type NodeReplaceSpec struct {
 // RunningRestart is the restart of a node that has not come back yet.
 type RunningRestart struct {
 	NodeID string `json:"nodeId"`
-	// TaskID is the cluster's task, and VMTaskID the one that stops and starts the VM.
+	// TaskID is the cluster's task, and VMTaskID the one that stops and starts the VM. That is empty
+	// until the cluster can spare the node.
 	TaskID   string `json:"taskId"`
 	VMTaskID string `json:"vmTaskId"`
 	// Agent identifies the run of the agent before the restart.

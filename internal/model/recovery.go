@@ -1,5 +1,8 @@
 package model
 
+// OpRestore is the operation of a task that returns a cluster to the state in a backup.
+const OpRestore = "RESTORE_CLUSTER"
+
 // OpRecover is the operation of a task that rebuilds a cluster after the loss of its quorum.
 const OpRecover = "RECOVER_CLUSTER"
 

@@ -182,6 +182,7 @@ func (at *attempt) place(n *Node) (Placement, error) {
 	}
 	e := best.host
 	p := Placement{Node: n.Name, HostID: e.ID, TenantID: at.tenant.ID, Devices: n.Devices, CopyImage: !at.hasImage(e, n.Image.ID)}
+	p.Follows = n.Follows
 	if best.size != nil {
 		p.Size = *best.size
 	}

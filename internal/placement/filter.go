@@ -40,7 +40,7 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 	switch {
 	case !at.admits(e, isVM(n.Resources)):
 		return unavailable, candidate{}
-	case e.State != model.HostReady:
+	case e.State != model.HostReady && (e.State != model.HostSuspended || !n.Follows):
 		return notReady, candidate{}
 	case e.Silent:
 		return silent, candidate{}

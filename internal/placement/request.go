@@ -29,6 +29,8 @@ type Node struct {
 	// OtherDisks is the part of a VM's Resources.Disk that is not its root disk.
 	OtherDisks int64
 	Devices    model.Devices
+	// Follows is set for the data disk of a node that is already on the host. It fits even if the host is suspended by now.
+	Follows bool
 	// Needs are the capabilities that the host must have, apart from those for the node's disks and networks.
 	Needs []model.Capability
 	// Networks has an entry for each interface: alternative networks, of which the host
@@ -103,8 +105,8 @@ type Placement struct {
 	CopyImage bool
 	// SpareID is the spare that becomes the node, if any. It already has most of Resources.
 	SpareID string
-	// Yields is that of the request.
-	Yields bool
+	// Yields is that of the request, and Follows that of the node.
+	Yields, Follows bool
 }
 
 // IsVM distinguishes a VM from a separate disk, which needs no memory.

@@ -104,6 +104,8 @@ roles:
     check: scripts/client-check.sh
     drain: scripts/drain.sh
     return: scripts/return.sh
+    bequeath: scripts/bequeath.sh
+    inherit: scripts/inherit.sh
     forget: scripts/client-forget.sh
 
 access:

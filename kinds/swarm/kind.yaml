@@ -23,6 +23,8 @@ defaults:
   drain: {run: scripts/drain.sh, args: "{{.Subject.Name}} {{if .Cluster.Force}}0{{else}}60{{end}}"}
   leave: scripts/leave.sh
   forget: {run: scripts/remove.sh, args: "{{.Subject.Name}}"}
+  bequeath: {run: scripts/bequeath.sh, args: "{{.Subject.Name}}"}
+  inherit: {run: scripts/inherit.sh, args: "{{.Subject.Name}}"}
   return:
     run: scripts/return.sh
     title: Allow tasks on {{.Subject.Name}} again

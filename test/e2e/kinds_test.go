@@ -31,7 +31,8 @@ func TestKinds(t *testing.T) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			k := newKindTrial(t, b, folder)
 			k.run(t, []kindStage{
-				{"create", k.create}, {"grow", k.grow}, {"restart and replace", k.serviceVoters}, {"lose a voter", k.loseVoter}, {"upgrade", k.upgrade},
+				{"create", k.create}, {"grow", k.grow}, {"restart and replace", k.serviceVoters}, {"labels", k.passOnLabels},
+				{"lose a voter", k.loseVoter}, {"upgrade", k.upgrade},
 				{"restore", k.restore}, {"shrink", k.shrink}, {"replace the last nodes", k.downgrade}, {"delete", k.delete},
 			})
 		})

@@ -19,9 +19,11 @@ func resizeTwice(t *testing.T, d database) {
 	first := d.holder(t)
 	d.expect(t, "1000", writeKeys)
 
-	d.b.run(t, time.Minute, "cluster", "resize", d.name, "--control-plane", "3", "--no-wait")
-	d.refused(t, "none of the remaining nodes has it yet", "cluster", "resize", d.name, "--control-plane", "1", "--node", first.Name)
-	d.b.run(t, 10*time.Minute, "cluster", "resize", d.name, "--control-plane", "1")
+	d.underWrites(t, func() {
+		d.b.run(t, time.Minute, "cluster", "resize", d.name, "--control-plane", "3", "--no-wait")
+		d.refused(t, "none of the remaining nodes has it yet", "cluster", "resize", d.name, "--control-plane", "1", "--node", first.Name)
+		d.b.run(t, 10*time.Minute, "cluster", "resize", d.name, "--control-plane", "1")
+	})
 	d.expect(t, "1000 keys", countKeys)
 
 	d.b.run(t, 10*time.Minute, "cluster", "resize", d.name, "--control-plane", "3")
@@ -38,13 +40,15 @@ func recoverDuringReplacement(t *testing.T, d database) {
 	backup := get[model.ClusterBackup](t, d.b, "cluster", "backup", "create", d.name)
 	d.expect(t, "1000", writeKeys)
 
-	d.b.run(t, time.Minute, "node", "replace", d.holder(t).Name, "--no-wait")
-	eventually(t, "the server is replaced", 10*time.Minute, func() (bool, string) {
-		out, refusal, err := d.b.try(t, time.Minute, "cluster", "recover", d.name, "--dry-run")
-		if err == nil {
-			t.Fatalf("got the plan\n%s\nwant a refusal", out)
-		}
-		return get[model.Cluster](t, d.b, "cluster", "show", d.name).TaskID == "", refusal
+	d.underWrites(t, func() {
+		d.b.run(t, time.Minute, "node", "replace", d.holder(t).Name, "--no-wait")
+		eventually(t, "the server is replaced", 10*time.Minute, func() (bool, string) {
+			out, refusal, err := d.b.try(t, time.Minute, "cluster", "recover", d.name, "--dry-run")
+			if err == nil {
+				t.Fatalf("got the plan\n%s\nwant a refusal", out)
+			}
+			return get[model.Cluster](t, d.b, "cluster", "show", d.name).TaskID == "", refusal
+		})
 	})
 	d.repeat(t, "1000 keys", countKeys)
 

@@ -86,6 +86,33 @@ func (k *kindTrial) serviceVoters(t *testing.T) {
 	k.verify(t, "serviced", holder.ID)
 }
 
+// passOnLabels replaces a worker of a kind whose test/mark.sh and test/marked.sh set and look for a user's label.
+func (k *kindTrial) passOnLabels(t *testing.T) {
+	if _, err := os.Stat(filepath.Join(k.client.root, "test", "mark.sh")); err != nil {
+		return
+	}
+
+	workers := func() []model.ClusterNode {
+		return slices.DeleteFunc(get[[]model.ClusterNode](t, k.b, "node", "list", k.name), func(n model.ClusterNode) bool { return n.Pool == "" })
+	}
+	run := func(script string, n model.ClusterNode) {
+		if out, err := k.client.try(t.Context(), "", script, n.Name); err != nil {
+			t.Fatalf("%s %s: %v\n%s", script, n.Name, err, out)
+		}
+	}
+
+	before := workers()
+	run("mark.sh", before[0])
+	k.b.run(t, 15*time.Minute, "node", "replace", before[0].Name)
+	k.verify(t, "relabeled", before[0].ID)
+
+	for _, n := range workers() {
+		if !slices.ContainsFunc(before, func(old model.ClusterNode) bool { return old.ID == n.ID }) {
+			run("marked.sh", n)
+		}
+	}
+}
+
 const crashingPod = `apiVersion: v1
 kind: Pod
 metadata: {name: crash}
@@ -118,7 +145,7 @@ func testNodes(t *testing.T, b *box) {
 	b.awaitHealthy(t, cluster, 2)
 
 	old := get[model.VM](t, b, "vm", "show", worker)
-	b.run(t, 10*time.Minute, "node", "replace", worker)
+	replaceOnlyWorker(t, b, cluster, worker, "sore-worker-1")
 	b.awaitHealthy(t, cluster, 2, old.ID)
 	checkOutput(t, b, "sore-worker-1 replaces sore-worker-0: a user asked for it", "cluster", "history", cluster)
 	b.run(t, 5*time.Minute, "cluster", "delete", cluster)

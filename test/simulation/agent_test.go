@@ -24,6 +24,9 @@ var (
 	errHeld    = errors.New("held")
 )
 
+// bootMoves makes a boot take longer than a few steps of another node, as it does in reality.
+const bootMoves = 6
+
 // node is the truth about a VM of the cluster, and its agent.
 type node struct {
 	w *world
@@ -31,6 +34,8 @@ type node struct {
 	vm *model.VM
 	// boot identifies the present run of the VM, and is 0 while it is off. agent is the boot for which the agent runs.
 	boot, agent int
+	// booting counts the moves until the agent starts.
+	booting int
 	// deleted is set once the store has forgotten the VM.
 	deleted, registered, wanted bool
 	// successor is the node that was created to replace this one.
@@ -58,7 +63,7 @@ func (w *world) followVMs() {
 
 	for _, n := range w.nodes {
 		if boot := w.fleet.Host(n.vm.Host).Boot(n.vm.Instance()); boot != n.boot {
-			n.boot, n.starting = boot, true
+			n.boot, n.starting, n.booting = boot, true, bootMoves
 			w.events++
 		}
 	}
@@ -104,6 +109,9 @@ func (n *node) heartbeat() {
 func (n *node) work() {
 	switch {
 	case n.boot == 0:
+	case n.booting > 0:
+		n.booting--
+		n.w.events++
 	case !n.reports():
 		n.startAgent()
 	default:

@@ -101,7 +101,7 @@ func (w *world) checkOutcomes() {
 
 	want := ""
 	for _, a := range w.accepted {
-		if value, ok := strings.CutPrefix(a.line, "pleiad cluster update db --set "+w.profile.setting+"="); ok && a.task.State == model.TaskCompleted {
+		if value, ok := strings.CutPrefix(a.line, "pleiad cluster update db --set "+w.profile.setting+"="); ok && hasChanged(a.task) {
 			want = value
 		}
 	}
@@ -110,6 +110,9 @@ func (w *world) checkOutcomes() {
 		fail(ruleOutcome, "got %s=%s, want %s", w.profile.setting, got, cmp.Or(want, "the default"))
 	}
 }
+
+// hasChanged is false for an update that has failed, or that has found the values that it asks for.
+func hasChanged(t *model.Task) bool { return t.State == model.TaskCompleted && t.Steps[0].Options != nil }
 
 // hasChecked reports whether a check may have started an upgrade of its own.
 func (w *world) hasChecked() bool {

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // explore makes up a script while it plays it. Each seed leaves out some sorts of moves, which makes the others meet more often.
@@ -32,8 +34,11 @@ type explorer struct {
 }
 
 func (e explorer) leavesOut(r request) bool {
-	if r.operation == "DELETE_CLUSTER" {
+	switch r.operation {
+	case "DELETE_CLUSTER": // it ends the run
 		return e.r.IntN(20) > 0
+	case model.OpEnterMaintenance: // no task of the cluster keeps it out, so it meets all others
+		return e.r.IntN(4) == 0
 	}
 	return e.r.IntN(3) > 0
 }

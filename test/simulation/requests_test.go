@@ -33,7 +33,7 @@ var requests = []request{
 	{model.OpRestartNode, "node restart", chooseRestart, restartNode},
 	{model.OpRunAction, "cluster run db", chooseAction, runAction},
 	{model.OpCreateBackup, "cluster backup create db", nil, backUp},
-	{"RESTORE_CLUSTER", "cluster backup restore db", nil, restore},
+	{model.OpRestore, "cluster backup restore db", nil, restore},
 	{model.OpRecover, "cluster recover db", among("", "", "--backup newest"), recoverCluster},
 	{model.OpResumeCluster, "cluster resume db", nil, resume},
 	{model.OpCheckUpgrade, "cluster upgrade db --image-id", among(images...), checkUpgrade},

@@ -96,12 +96,17 @@ func (w *world) checkDrain(n *node) {
 	for heir != nil && !heir.wanted {
 		heir = heir.successor
 	}
-	if heir == nil || n.wanted || n.harmed || !n.serves() || w.discardsData() {
+	if heir == nil || n.wanted || n.harmed || !n.proven || !n.serves() || w.discardsData() {
 		return
 	}
 
-	if !heir.registered && heir == n.successor {
+	needsDisk := n.volume() != n.vm.ID
+	switch {
+	case heir != n.successor: // the first one may have been ready
+	case !heir.registered:
 		fail(ruleSuccessor, "%s is drained, although its successor %s has not booted", n.name(), heir.name())
+	case !heir.installed && !needsDisk && !w.harmed:
+		fail(ruleSuccessor, "%s is drained, although its successor %s has not joined", n.name(), heir.name())
 	}
 }
 

@@ -56,8 +56,8 @@ type program struct {
 	copying bool
 	// crashing is a fault, and misconfigured the effect of a bad setting.
 	crashing, misconfigured bool
-	// harmed is set once a fault has hit the node.
-	harmed bool
+	// harmed is set once a fault has hit the node, and proven once a step has found that it serves.
+	harmed, proven bool
 }
 
 func (n *node) isControl() bool { return n.vm.Pool == "" }

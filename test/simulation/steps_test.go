@@ -25,7 +25,7 @@ func effectOf(s plan.Step) effect {
 		return (*node).found
 	case "join", "etcd", "joined":
 		return (*node).join
-	case "serve", "api", "recover", "confirm-settings", "restored", "copy-data":
+	case "serve", "api", "dns", "recover", "confirm-settings", "restored", "copy-data":
 		return (*node).awaitService
 	case "configure", "tokens", "nodes", "reach", "ready":
 		return (*node).awaitPrimary
@@ -104,6 +104,8 @@ func (n *node) awaitService(plan.Step) error {
 	if !n.serves() {
 		return errBlocked
 	}
+
+	n.proven = true
 	return nil
 }
 
@@ -209,6 +211,9 @@ func (n *node) load(plan.Step) error {
 	case running == nil:
 		return errBlocked
 	case w.profile.isKubernetes():
+		for _, o := range w.nodes {
+			o.installed = o.installed || !o.isControl() && o.wanted && o.proven // the backup has its Node
+		}
 	case !n.serves():
 		return errBlocked
 	default:

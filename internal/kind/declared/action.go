@@ -111,10 +111,24 @@ func toldAction(n *node, taskID string) []plan.Step {
 	return slices.DeleteFunc(slices.Clone(n.Node.Plan.Steps), func(s plan.Step) bool { return s.Lane != nodestate.LaneAction })
 }
 
+// admitAction lets the running action begin once no other node of its group is down for planned work. It does not
+// wait for nodes that have failed, because it may be what mends them.
+func admitAction(c *cluster) {
+	n, running := actor(c), c.View.Cluster.Action
+	if n == nil || c.Budget.Has(n, model.OpRunAction) {
+		return
+	}
+
+	hasBegun := toldAction(n, running.TaskID) != nil // in a release that stored no reasons
+	if hasBegun || c.Budget.PlannedWork(n) == nil && actionObstacle(c, n, running.Name) == "" {
+		c.Budget.Grant(n, lifecycle.Claim{Operation: model.OpRunAction, Reason: "it runs the action " + running.Name})
+	}
+}
+
 // appendAction adds the running action to its node's plan.
 func appendAction(c *cluster) {
 	n, running := actor(c), c.View.Cluster.Action
-	if n == nil {
+	if n == nil || !c.Budget.Has(n, model.OpRunAction) {
 		return
 	}
 	steps := toldAction(n, running.TaskID)
@@ -149,8 +163,14 @@ func (o operator) ActionProgress(v kind.View) kind.Progress {
 		return fail(model.Errorf(model.CodeNodeNotReporting, "the node that was running %s is gone or silent", running.Name))
 	}
 	name, steps := n.Spec.Name, toldAction(n, running.TaskID)
-	if steps == nil {
+	switch other := c.Budget.PlannedWork(n); {
+	case steps != nil:
+	case c.Budget.Has(n, model.OpRunAction):
 		return nodestate.Progress(true, false, name+" is waiting for its plan")
+	case other != nil:
+		return nodestate.Progress(true, false, "waiting while "+other.String())
+	default:
+		return fail(model.Errorf(model.CodeStateError, "cannot run %s on %s: %s", running.Name, name, actionObstacle(c, n, running.Name)))
 	}
 	for _, step := range steps {
 		if r := n.Node.Report.Result(step.ID); r != nil && r.Hash == step.Hash() && r.Error != "" {

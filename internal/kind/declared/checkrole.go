@@ -23,6 +23,9 @@ func (l *loader) checkParts(path string, r *role) {
 	for key, s := range r.all() {
 		l.checkScript(path+"."+key, key, s)
 	}
+	if (r.Bequeath == nil) != (r.Inherit == nil) {
+		l.errorf(path, "bequeath and inherit need each other; add the missing one")
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.Files)) {
 		l.checkFile(path+".files."+name, name, r.Files[name])
 	}

@@ -24,13 +24,19 @@ type cluster struct {
 	endpoint netip.Addr
 	scopes   map[*Kind]scope
 	rollout  rollout
+	// handover is set while new nodes must wait for it.
+	handover *model.Disruption
 	// failure is the first error of a template.
 	failure error
 }
 
-func newCluster(k *Kind, v *kind.View) *cluster {
+func newCluster(k *Kind, whole *kind.View) *cluster {
+	narrowed, handover := lifecycle.FinishHandoverFirst(*whole)
+	v := &narrowed
+
 	s := software{kind: k, view: v, kinds: map[*model.NodeImage]*Kind{v.Image: k}}
 	c := &cluster{Cluster: lifecycle.New(v, k.Nodes(v.Cluster), s), software: s, endpoint: v.Addresses[kind.EndpointAddress], scopes: map[*Kind]scope{}}
+	c.handover = handover
 	for _, n := range c.Surplus {
 		// A broken image may be unable to leave. The successor waits for the disk, so the two cannot overlap.
 		neverServed := c.roleOf(n).Disk != nil && n.ToldTo(stepInit) && !n.Up
@@ -38,6 +44,8 @@ func newCluster(k *Kind, v *kind.View) *cluster {
 			n.Known = false // nobody is left who could forget it
 		}
 	}
+	c.Restoring = c.restoring()
+	admitAction(c)
 	c.rollout = newRollout(c)
 	c.Reconfiguring = c.rollout.underWay()
 	return c

@@ -30,6 +30,9 @@ func (k *Kind) Decide(v kind.View) kind.Decision {
 	s.noteEndpoint(&d)
 	s.publishReadEndpoint(&d)
 	c.rollout.report(&d)
+	if c.handover != nil {
+		lifecycle.AwaitHandover(&d, c.handover)
+	}
 	s.noteTemplates(&d)
 	return d
 }

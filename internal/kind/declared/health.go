@@ -170,14 +170,14 @@ func (p *planner) mustRejoin(n *node) bool {
 
 // remedy returns the cheapest command that may mend a troubled node, or nil. A restart stops the
 // node's work, so it is only for a node that the cluster cannot use anyway, or can spare.
-func (p *planner) remedy(n *node) *plan.Step {
+func (p *planner) remedy(n *node) *lifecycle.Remedy {
 	r, in, f := p.roleOf(n), p.scopeOf(n), p.findingOf(n)
-	systemctl := func(title, verb string, units []string) *plan.Step {
-		return &plan.Step{Title: title + " " + strings.Join(units, ", "), LogUnits: in.logs,
-			Command: &plan.Command{Argv: slices.Concat([]string{"systemctl", verb}, units), TimeoutSeconds: defaultTimeout}}
+	systemctl := func(title, verb string, units []string) *lifecycle.Remedy {
+		return &lifecycle.Remedy{Step: plan.Step{Title: title + " " + strings.Join(units, ", "), LogUnits: in.logs,
+			Command: &plan.Command{Argv: slices.Concat([]string{"systemctl", verb}, units), TimeoutSeconds: defaultTimeout}}}
 	}
 	g := p.groupOf(n)
-	dispensable := !r.hasLeader() || g.HoldsWithout(n) || len(g.Nodes) == 1 && (f.said == seenUnready || f.Working)
+	dispensable := p.Budget.CanLose(n) || len(g.Nodes) == 1 && (f.said == seenUnready || f.Working)
 	unexplained := !f.declared || f.Working && f.Remedy == "" // a working node gets here once it has stalled
 	switch units := r.units(in); {
 	case (p.restarting(n) || applying(n)) && len(f.stopped) == 0, n.Planned(stepReset), acting(n):
@@ -189,13 +189,14 @@ func (p *planner) remedy(n *node) *plan.Step {
 		}
 		step := r.Rejoin.step(in, "", join.Title+" again")
 		step.Command.Stdin = join.Command.Stdin
-		return &step
+		return &lifecycle.Remedy{Step: step}
 	case len(f.stopped) > 0 && n.TroubledFor() < slowestStart: // a unit that is still starting counts as stopped
 		return systemctl("Start", "start", f.stopped)
 	case len(f.stopped) > 0:
 		return systemctl("Start", "restart", f.stopped)
 	case len(units) > 0 && (f.Remedy == remedyRestart || unexplained && dispensable):
 		step := systemctl("Restart", "restart", units)
+		step.Restarts = true
 		if r.MayRestart != nil {
 			step.Command.Argv = shell("("+r.MayRestart.execLine(in)+`) || exit 0; exec "$@"`, step.Command.Argv...)
 		}

@@ -20,8 +20,9 @@ func TestNodeWithoutTheDataNeverFoundsTheCluster(t *testing.T) {
 		w.Node("demo-server-1").LacksData = true
 
 		w.pass(20 * time.Minute)
-		if w.Node("demo-server-0") == nil || toldTo(w.Node("demo-server-1"), stepInit) {
-			t.Errorf("vanished %t: got %q, want the first server to stay, and no new founding", vanished, w.Describe(w.Last))
+		second := w.Node("demo-server-1")
+		if w.Node("demo-server-0") == nil && !toldTo(second, stepJoin) || toldTo(second, stepInit) {
+			t.Errorf("vanished %t: got %q, want the first server to stay until the second has joined, and no new founding", vanished, w.Describe(w.Last))
 		}
 	}
 }

@@ -151,7 +151,7 @@ var (
 	shellVariable = regexp.MustCompile(`\$\{?(PLEIAD_\w+)`)
 	userField     = regexp.MustCompile(`\{\{(?:[^}]*[ (])?\$?(\.User\.\w+|\.Token|\.Dir)\b`)
 	subjectField  = regexp.MustCompile(`\{\{[^}]*(\.Subject)\b`)
-	aboutSubject  = regexp.MustCompile(`\.(drain|demote|forget|return)(\.\w+)?$`)
+	aboutSubject  = regexp.MustCompile(`\.(drain|demote|forget|return|bequeath|inherit)(\.\w+)?$`)
 )
 
 func (l *linter) templates() {
@@ -164,7 +164,7 @@ func (l *linter) templates() {
 			l.notef(doubt, u.path, "%s is empty outside access; remove it", field)
 		}
 		if subjectField.MatchString(text) && !aboutSubject.MatchString(u.path) {
-			l.notef(mistake, u.path, "only drain, demote, forget and return have a subject; use .Node")
+			l.notef(mistake, u.path, "only drain, demote, forget, return, bequeath and inherit have a subject; use .Node")
 		}
 	}
 }

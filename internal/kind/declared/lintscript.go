@@ -68,7 +68,7 @@ func (l *linter) line(s *script, f fragment, text string) (certain bool, problem
 		switch short := strings.TrimPrefix(name, variablePrefix); {
 		case strings.Contains(text, "${"+name+":"): // the script expects that it may be empty
 		case strings.HasPrefix(short, "SUBJECT_") && !l.serves(s, f, aboutSubject):
-			return f.file == s.main, name + " is empty here, because only drain, demote, forget and return have a subject; use a variable without SUBJECT_"
+			return f.file == s.main, name + " is empty here, because only drain, demote, forget, return, bequeath and inherit have a subject; use a variable without SUBJECT_"
 		case slices.Contains([]string{"BACKUP_ID", "BACKUP_BASE", "RESTORE_ID", "RESTORE_TIME"}, short) && !l.serves(s, f, aboutBackup):
 			return doubt, name + " is empty outside backup, unpack and restore; remove it"
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/egress"
 	"github.com/pleiad/pleiad/internal/kind/firewall"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -66,7 +67,7 @@ func (p *planner) rollOutEgress() []model.Condition {
 		runtime.ReadyScript = spec.Ready.code(p.shared(p.kind))
 	}
 	return egress.RollOut(*p.View, runtime, states, func(s *nodestate.State) bool {
-		return p.Control.Responsive() && p.canSpare(nodes[s]) // only a leader can restart stopped work
+		return p.Control.Responsive() && p.Budget.Take(nodes[s], lifecycle.EgressClaim) // only a leader can restart stopped work
 	})
 }
 

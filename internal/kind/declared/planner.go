@@ -127,11 +127,7 @@ func (p *planner) mayJoin(n *node) bool {
 	if !p.configured(g) || g == p.Control && p.awaitsData() || r.hasLeader() && n != g.NextToJoin() {
 		return false
 	}
-	if !r.StopFirst || admitted(n) {
-		return true
-	}
-	takesPlace := func(o *node) bool { return o.Spec.Pool == n.Spec.Pool && (o.Known || o.Planned(stepJoin)) }
-	return p.All.Count(takesPlace) < p.View.Cluster.Group(n.Spec.Pool).Count
+	return !r.StopFirst || admitted(n) || !p.Predecessors(n).Any(func(o *node) bool { return o.Known })
 }
 
 // configured reports whether a group has a leader that has set up the cluster.

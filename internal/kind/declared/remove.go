@@ -22,7 +22,7 @@ func (p *planner) removalSteps(leader *node, in scope) (steps []plan.Step) {
 		}
 	}
 	evictions := lifecycle.Evictions(leader, p.InCharge(g, p.leaving), func(n *node) lifecycle.Eviction { return p.eviction(n, in) })
-	return append(nodestate.InLane(nodestate.LaneDrain, steps...), evictions...)
+	return slices.Concat(nodestate.InLane(nodestate.LaneDrain, steps...), p.heritageSteps(leader, in), evictions)
 }
 
 // eviction uses the scripts in the leader's image, because that is where they run.
@@ -44,7 +44,7 @@ func (p *planner) eviction(n *node, in scope) (stages lifecycle.Eviction) {
 // leaderHasDone reports whether the leader has done a step for a leaving node, if there is one.
 func (p *planner) leaderHasDone(n *node, step string) bool {
 	leader := p.groupOf(n).Leader
-	return leader.Done(step) || !leader.Planned(step)
+	return leader != nil && (leader.Done(step) || !leader.Planned(step))
 }
 
 // drained reports whether a leaving node has handed over its work.
@@ -55,15 +55,28 @@ func (p *planner) mayLeave(n *node) bool {
 	switch {
 	case n.Wanted || n.Health.Gone():
 		return false
-	case n.ToldTo(stepLeave), p.handsOver(n):
+	case n.Departure == lifecycle.Dismissed, n.ToldTo(stepLeave), p.handsOver(n):
 		return true
 	}
 	return slices.Contains(p.leaving, n) && p.drained(n) && p.leaderHasDone(n, lifecycle.Demote.Step(n.Spec.Name))
 }
 
 // handsOver reports whether the only node of a group must stop now, so that its successor can start.
-// It waits until that one has booted.
 func (p *planner) handsOver(n *node) bool {
-	wanted := p.groupOf(n).Wanted
-	return n.StopsFirst && n.Known && p.isLast(n) && len(wanted) == 1 && lifecycle.HasReported(wanted[0])
+	return n.StopsFirst && n.Known && p.isLast(n) && p.HandOver(n)
+}
+
+// heritageSteps use the scripts in the leader's image, like an eviction.
+func (p *planner) heritageSteps(leader *node, in scope) []plan.Step {
+	bequeath := func(n *node) plan.Step {
+		in.Subject = p.facts(n)
+		return in.kind.role(n.Spec.Role).Bequeath.step(in, "", "")
+	}
+	inherit := func(n *node, heritage string) plan.Step {
+		in.Subject = p.facts(n)
+		step := in.kind.role(n.Spec.Role).Inherit.step(in, "", "")
+		step.Command.Stdin = []byte(heritage + "\n")
+		return step
+	}
+	return p.Heritages(p.groupOf(leader), bequeath, inherit)
 }

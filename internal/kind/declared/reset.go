@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -51,6 +52,7 @@ func (p *planner) resetDamaged() {
 			}
 		case !busy && p.damaged(n) && hasSource(p.cluster, n):
 			n.Append(nodestate.LaneRepair, p.roleOf(n).resetStep(p.scopeOf(n)))
+			p.Budget.Grant(n, lifecycle.Claim{Operation: model.OpRepairNode, Reason: "its data is damaged", Steps: []string{stepReset}})
 			busy = true
 		}
 	}

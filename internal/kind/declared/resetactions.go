@@ -33,7 +33,7 @@ func startOverObstacle(c *cluster, n *node) string {
 		return "it is the primary, so another node must take over first"
 	case c.Wanted.Any(resetting):
 		return "a node is already starting over"
-	case c.works(n) && !c.canSpare(n):
+	case !c.Budget.CouldSpare(n):
 		return "the cluster would lose its quorum"
 	}
 	return ""

@@ -52,7 +52,7 @@ func newRollout(c *cluster) rollout {
 		}
 		return o
 	}
-	for _, n := range o.Advance(c.restoring(), func(n *node) bool { return !o.needsRestart(n) || c.canSpare(n) }) {
+	for _, n := range o.Advance(c.restoring(), o.needsRestart) {
 		delete(o.kept, n)
 	}
 	return o

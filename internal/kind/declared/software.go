@@ -1,9 +1,13 @@
 package declared
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // software describes a definition's nodes to package lifecycle.
@@ -44,6 +48,14 @@ func (software) Founds(n *node) bool { return n.ToldTo(stepInit) }
 // admitted reports whether a node was told to found or to join, and not yet to leave.
 func admitted(n *node) bool { return n.ToldTo(stepInit) || n.ToldTo(stepJoin) }
 
+// mayBeJoining reports whether a node that reports has yet to finish its first attempt to join. It could get a vote after its demotion.
+func mayBeJoining(n *node) bool {
+	if !n.ToldTo(stepJoin) || n.Did(stepJoin) || !lifecycle.HasReported(n) || n.Health.Gone() || n.Health.LongSilent() {
+		return false
+	}
+	return !slices.ContainsFunc(n.Node.Report.Results, func(r plan.StepResult) bool { return r.Error != "" })
+}
+
 func (s software) Standing(n *node) lifecycle.Standing {
 	r, serves := s.roleOf(n), n.Completed(stepServe)
 	st := lifecycle.Standing{Known: admitted(n) || n.ToldTo(stepLeave), StopsFirst: r.StopFirst}
@@ -76,6 +88,12 @@ func (s software) Standing(n *node) lifecycle.Standing {
 }
 
 func (software) ForgetStep(n *node) string { return lifecycle.Remove.Step(n.Spec.Name) }
+
+func (s software) Bequeaths(leader, n *node) bool {
+	return s.roleOf(leader).kind.role(n.Spec.Role).Bequeath != nil
+}
+
+func (software) Heritage(_ *node, output string) string { return strings.TrimSpace(output) }
 
 func (s software) Operation(n *node) string {
 	ops, group := s.kind.spec.operations(), s.roleOf(n).Group

@@ -159,6 +159,10 @@ type hooks struct {
 	Demote *script `yaml:"demote"`
 	Forget *script `yaml:"forget"`
 	Return *script `yaml:"return"`
+
+	// A leader runs these to give a node's successor what users have set on the node.
+	Bequeath *script `yaml:"bequeath"`
+	Inherit  *script `yaml:"inherit"`
 }
 
 type diskSpec struct {

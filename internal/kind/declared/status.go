@@ -109,7 +109,7 @@ func (c reporter) noteTemplates(d *kind.Decision) {
 	cond := model.Condition{Type: conditionTemplates, Status: "True", Reason: "Rendered", Message: "all templates of the cluster's type work", Time: c.View.Now}
 	if c.failure != nil {
 		err := brokenKind(c.kind, c.failure)
-		d.Apply, d.Ready, d.Failed = nil, false, err
+		d.Noted, d.Apply, d.Ready, d.Failed = nil, nil, false, err
 		cond.Status, cond.Reason, cond.Message, cond.Action = "False", "TemplateFails", err.Message, err.Action
 	} else if model.ConditionOf(c.View.Cluster.Conditions, conditionTemplates).Type == "" {
 		return

@@ -3,7 +3,9 @@ package declared
 import (
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -15,6 +17,10 @@ const (
 	stepReload  = "reload"
 	stepRecover = "recover"
 )
+
+var filesClaim = lifecycle.Claim{
+	Operation: model.OpReconfigureNode, Reason: "it restarts with new files", Steps: []string{stepReload, stepRecover}, Vital: true,
+}
 
 // fileUpdate has the steps that write a node's files, make its services read them, and wait until it
 // works again. Each may be empty.
@@ -36,16 +42,20 @@ func (c *cluster) updateFiles() map[*node]fileUpdate {
 		case was == nil || nodestate.SameWork(*was, files) || !r.rereads() || !mayHaveStarted(n):
 		case r.Restart != nil && !n.Wanted:
 			files = *was
-		case r.Restart != nil && c.works(n) && !c.restarting(n) && (busy || !c.canSpare(n) || c.serviceChangesHands()):
+		case r.Restart != nil && c.works(n) && !c.restarting(n) && (busy || !c.mayRestartWithFiles(n)):
 			files, waiting = *was, waiting || n.Health.Responsive()
 		default:
 			u, busy = rereadSteps(r, in, files.Hash()), busy || r.Restart != nil && n.Health.Responsive()
+			if r.Restart != nil && n.Member {
+				c.Budget.Grant(n, filesClaim)
+			}
 		}
 		u.files = []plan.Step{files}
 		updates[n] = u
 	}
-	for _, n := range c.Surplus { // the old files may name it
-		n.Unsettled = (busy || waiting) && c.roleOf(n).hasLeader() && c.works(n)
+	for _, n := range c.Surplus {
+		isNamed := (busy || waiting) && c.works(n) && !n.Exit.Granted() // by the old files
+		n.Unsettled = c.roleOf(n).hasLeader() && (isNamed || mayBeJoining(n))
 	}
 	return updates
 }
@@ -98,9 +108,8 @@ func (c *cluster) restarting(n *node) bool {
 	return c.roleOf(n).Restart != nil && n.Member && !n.Health.Gone() && !n.Health.LongSilent() && (unfinished(stepReload) || unfinished(stepRecover))
 }
 
-// canSpare reports whether a node may be down for a moment.
-func (c *cluster) canSpare(n *node) bool {
-	return n.Health.Responsive() && (!c.roleOf(n).hasLeader() || c.groupOf(n).MayRestart(n))
+func (c *cluster) mayRestartWithFiles(n *node) bool {
+	return n.Health.Responsive() && !c.serviceChangesHands() && c.Budget.Allows(n, filesClaim)
 }
 
 // serviceChangesHands reports whether none of the service's wanted nodes is up yet, so that new

@@ -188,7 +188,8 @@ func (k checked) Decide(v kind.View) kind.Decision {
 		if goes && n.VM.Role == roleManager && serving <= voters/2 {
 			k.t.Fatalf("%s is removed although the swarm needs it for its quorum", n.VM.Name)
 		}
-		if stops && n.VM.Role == roleManager && !n.Missing && !n.HostSilent && !toldTo(n, stepLeave) && serving <= (voters+1)/2 {
+		demoted := toldTo(n, stepLeave) || nodestate.HasStep(d.Apply[n.VM.ID], stepLeave)
+		if stops && n.VM.Role == roleManager && !n.Missing && !n.HostSilent && !demoted && serving <= (voters+1)/2 {
 			k.t.Fatalf("%s is powered off although the swarm would lose its quorum", n.VM.Name)
 		}
 	}

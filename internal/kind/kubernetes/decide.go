@@ -7,7 +7,6 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // Decide works out the plan that every node should have, and returns what has to change.
@@ -78,7 +77,7 @@ func (s *situation) setPlans(img images, system *system) ([]model.Condition, map
 	(&masterPlanner{situation: s, images: img, system: system}).setPlans()
 	s.restore.extendWorkerPlans(s.network.installed)
 	appendMarks(s.Cluster)
-	egress := rollOut(*v, s.All)
+	egress := rollOut(s.Cluster)
 	rules := firewall.New(*v, flannelPort, serviceAddress(v.Cluster, apiServiceIndex), serviceAddress(v.Cluster, dnsServiceIndex))
 	if !hasFlannel(v.Cluster) {
 		rules = rules.WithCommonOverlays()
@@ -88,7 +87,7 @@ func (s *situation) setPlans(img images, system *system) ([]model.Condition, map
 	}
 	addOns := s.addOns.extendPlans()
 	appendBackupSteps(v.Cluster, s.Control.Nodes)
-	s.Mend(func(n *node) *plan.Step { return remedy(v, n) })
+	s.Mend(func(n *node) *lifecycle.Remedy { return remedy(v, n) })
 	s.tendEtcd()
 	appendUpgradeCheck(s.Cluster)
 	return egress, addOns

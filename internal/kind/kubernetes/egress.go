@@ -8,6 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/egress"
 	"github.com/pleiad/pleiad/internal/kind/floating"
+	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
@@ -19,10 +20,10 @@ import (
 
 // rollOut adds the settings for outbound access to the plans of the nodes, and returns the
 // condition about them, if there is one.
-func rollOut(v kind.View, all nodeList) []model.Condition {
+func rollOut(c *lifecycle.Cluster) []model.Condition {
 	var nodes []*nodestate.State
 	var control nodeList
-	for _, n := range all {
+	for _, n := range c.All {
 		if steps := n.Plan.Steps; len(steps) == 0 || steps[0].ID == floating.StepRelease {
 			continue
 		}
@@ -35,9 +36,12 @@ func rollOut(v kind.View, all nodeList) []model.Condition {
 	for _, n := range control {
 		nodes = append(nodes, &n.State)
 	}
-	mayRestart := func(n *nodestate.State) bool { return n.Spec.Role == RoleWorker || control.MayRestartRuntime(n) }
+	mayRestart := func(s *nodestate.State) bool {
+		n := control.First(func(n *node) bool { return &n.State == s })
+		return n == nil || control.MayRestartRuntime(n) && c.Budget.Take(n, lifecycle.EgressClaim)
+	}
 	runtime := egress.Runtime{Unit: "containerd.service", Local: []string{".svc", "." + clusterDomain}, MaxRestarts: max(1, len(nodes)/5), RegistryFiles: registryFiles}
-	return egress.RollOut(v, runtime, nodes, mayRestart)
+	return egress.RollOut(*c.View, runtime, nodes, mayRestart)
 }
 
 // registryFiles give containerd the accounts. Neither hosts.toml nor the kubelet can hold a password for a mirror,

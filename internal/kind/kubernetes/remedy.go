@@ -14,8 +14,8 @@ import (
 const remedyTimeout = 180
 
 // remedy returns the cheapest command that may mend a troubled node.
-func remedy(v *kind.View, n *node) *plan.Step {
-	step := &plan.Step{LogUnits: kubeletUnits, Command: &plan.Command{TimeoutSeconds: remedyTimeout}}
+func remedy(v *kind.View, n *node) *lifecycle.Remedy {
+	step := plan.Step{LogUnits: kubeletUnits, Command: &plan.Command{TimeoutSeconds: remedyTimeout}}
 	if n.Spec.Role == RoleMaster {
 		step.Command.Env = []string{"CONFIGURATION=" + initConfigFile}
 	}
@@ -36,7 +36,7 @@ func remedy(v *kind.View, n *node) *plan.Step {
 	default:
 		step.Title, step.Command.Argv = "Restart the kubelet", shell(restartScript)
 	}
-	return step
+	return &lifecycle.Remedy{Step: step, Restarts: n.Spec.Role == RoleEtcd} // pods outlive their kubelet
 }
 
 // needsCertificate reports whether a member's kubelet has missed the renewal of its certificate. A

@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
@@ -55,7 +56,7 @@ func removalSteps(c *lifecycle.Cluster, leaving nodeList) []plan.Step {
 		steps = append(steps, adminStep(stepCordon, "Keep new pods off "+strings.Join(names, ", "), append(shell(cordonScript, "cordon"), names...)))
 	}
 	evictions := lifecycle.Evictions(leader, leaving, func(n *node) lifecycle.Eviction { return eviction(c, n) })
-	return append(nodestate.InLane(nodestate.LaneDrain, steps...), evictions...)
+	return slices.Concat(nodestate.InLane(nodestate.LaneDrain, steps...), c.Heritages(c.Control, bequeathStep, inheritStep), evictions)
 }
 
 func eviction(c *lifecycle.Cluster, n *node) lifecycle.Eviction {

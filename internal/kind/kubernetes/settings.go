@@ -40,7 +40,7 @@ func newRollout(c *lifecycle.Cluster) *rollout {
 	// A node that is about to be replaced leaves the new values to its successor.
 	o.Rollout = lifecycle.NewRollout(c, running.Where(stays), o.differs)
 	unchecked := !o.RollingBack() && o.Behind.Any(func(n *node) bool { return n.Health.Responsive() && !o.accepts(n) })
-	for _, n := range o.Advance(unchecked, o.canSpare) {
+	for _, n := range o.Advance(unchecked, restartsPrograms) {
 		delete(o.kept, n)
 	}
 	c.Reconfiguring = o.UnderWay()
@@ -53,10 +53,8 @@ func stays(n *node) bool { return n.Wanted && !n.Health.AwaitsUpgrade() }
 
 func (o *rollout) differs(n *node) bool { return recordOf(n) != o.wanted[n.Spec.Pool].record }
 
-// canSpare lets a control plane node restart its programs only while all others serve.
-func (o *rollout) canSpare(n *node) bool {
-	return n.Spec.Role != RoleMaster || o.c.Control.Wanted.Every(func(m *node) bool { return m == n || m.Health.Responsive() && !m.Unhealthy() })
-}
+// restartsPrograms is false for a worker, whose pods outlive its kubelet.
+func restartsPrograms(n *node) bool { return n.Spec.Role == RoleMaster }
 
 // accepts reports whether a running node has checked the cluster's values in this task, and has room for its pods with them.
 func (o *rollout) accepts(n *node) bool { return o.hasChecked(n) && o.shortage(n) == nil }

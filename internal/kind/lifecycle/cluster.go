@@ -25,6 +25,9 @@ type Cluster struct {
 	Control, Service *Group
 	// Reconfiguring is set by the kind while nodes take new settings. Healthy nodes are replaced afterwards.
 	Reconfiguring bool
+	// Restoring is set by the kind while running nodes load a backup. No healthy node leaves meanwhile.
+	Restoring bool
+	Budget    *Budget
 
 	software Software
 }
@@ -46,6 +49,7 @@ func New(v *kind.View, specs []kind.NodeSpec, software Software) *Cluster {
 		}
 	}
 	for _, g := range []*Group{c.Control, c.Service} {
+		g.noteDemotions()
 		g.findLeader()
 		c.hearLeader(g)
 	}
@@ -54,6 +58,8 @@ func New(v *kind.View, specs []kind.NodeSpec, software Software) *Cluster {
 			n.Known = false
 		}
 	}
+
+	c.Budget = openBudget(c)
 	return c
 }
 

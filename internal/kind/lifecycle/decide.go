@@ -26,6 +26,7 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 		recovery{c}.remember()
 	}
 	d.Stop, d.Remove, d.Replace = c.stoppable(), c.removable(), replacer{c}.replacements()
+	d.Noted, d.Ended = c.Budget.noted, c.Budget.ended
 	settled := c.View.Cluster.State != model.ClusterCreating
 	for _, n := range c.All {
 		if n.Member && settled {

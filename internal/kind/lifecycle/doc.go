@@ -7,8 +7,8 @@
 //
 // The guarantees:
 //
-//   - No decision costs a group its quorum. Voters join and leave one at a time, and a member that
-//     is silent or does not answer counts as failed.
+//   - No decision costs a group its quorum. Voters join and leave one at a time, and whatever takes a node
+//     down asks the [Budget]. A member that is silent or does not answer counts as failed.
 //   - Only a user starts the recovery of a lost quorum. See [PlanRecovery] and [Revive].
 //   - A node is lost only if two sources agree: its agent is silent, and its host or the cluster
 //     reports it as failed. While the leader is silent, nothing is replaced, because the server

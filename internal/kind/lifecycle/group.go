@@ -23,6 +23,16 @@ func (g *Group) add(n *Node) {
 	}
 }
 
+// noteDemotions dismisses the surplus nodes whose votes another node has taken. Their own reports cannot show that.
+func (g *Group) noteDemotions() {
+	for _, n := range g.Nodes {
+		hasDemoted := func(o *Node) bool { return o.alive() && o.Did(Demote.Step(n.Spec.Name)) }
+		if !n.Wanted && g.Nodes.Any(hasDemoted) {
+			n.Up, n.Voter, n.Departure = false, false, Dismissed
+		}
+	}
+}
+
 // Ranks of the candidates for leader, from the worst to the best.
 const (
 	unfit = iota

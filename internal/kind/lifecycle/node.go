@@ -5,6 +5,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // Node is a node that the spec asks for, or a surplus one that still exists.
@@ -21,6 +22,9 @@ type Node struct {
 	// Symptoms and Complaint are empty until the node has worked.
 	Symptoms  Symptoms
 	Complaint Complaint
+
+	// Exit is why the node leaves, and Interruption why it is down for a while. Both may be nil.
+	Exit, Interruption *model.Disruption
 
 	// group is nil for a worker.
 	group *Group
@@ -106,3 +110,9 @@ func LacksData(n *Node) bool { return n.Node != nil && n.Node.LacksData }
 func isWorker(n *Node) bool { return n.group == nil }
 
 func holdsAddress(n *Node) bool { return n.ToldTo(floating.StepHold) }
+
+// MayRestartRuntime reports whether one of these nodes may restart its container runtime. Its
+// containers keep running, so it keeps its vote. It waits until the others are idle, in case the restart fails.
+func (l Nodes) MayRestartRuntime(n *Node) bool {
+	return !l.Any(func(o *Node) bool { return o != n && !o.AllDone() && !o.absent() })
+}

@@ -82,19 +82,22 @@ func PlanRecovery(c *Cluster, op model.ClusterRecoverOperation) (r kind.Recovery
 // checkDataIsLost refuses a recovery that would take a backup, while a sound disk has newer data.
 func (c outage) checkDataIsLost(g *Group) error {
 	spec := c.View.Cluster
+	excused := func(n *Node) bool {
+		return n.Interruption.InTime(c.View.Now) && n.Interruption.Operation != model.OpRepairNode
+	}
+	if n := g.Nodes.First(excused); n != nil && !lacksMajority(g, func(n *Node) bool { return failed(n) && !excused(n) }) {
+		return model.Errorf(model.CodeStateError, "node %s", n.Interruption).WithAction("%s; if it cannot start, pass --backup", c.waitAdvice())
+	}
 	if len(witnesses(g)) > 0 {
 		return nil
 	}
 
-	restarts := func(n *Node) bool { return spec.Restart != nil && spec.Restart.NodeID == n.Node.VM.ID }
-	starting := g.Wanted.Where(hasData).First(func(n *Node) bool { return HasReported(n) && n.alive() || restarts(n) })
-	if starting != nil {
-		wait := "wait for it"
-		if task := cmp.Or(spec.TaskID, spec.SideTaskID()); task != "" {
-			wait = "wait for it with 'pleiad task monitor " + task + "'"
+	if n := g.Wanted.Where(hasData).First(func(n *Node) bool { return HasReported(n) && n.alive() }); n != nil {
+		err := model.Errorf(model.CodeStateError, "node %s is starting with the data of cluster %s", n.Spec.Name, spec.Name)
+		if d := c.Budget.records.First(func(d model.Disruption) bool { return d.Successor == n.Spec.Name }); d != nil {
+			err.Message += ": " + d.String()
 		}
-		return model.Errorf(model.CodeStateError, "node %s is starting with the data of cluster %s", starting.Spec.Name, spec.Name).
-			WithAction("%s; if it cannot start, pass --backup", wait)
+		return err.WithAction("%s; if it cannot start, pass --backup", c.waitAdvice())
 	}
 
 	if only := c.vanishedHolder(g); only != nil {
@@ -102,6 +105,14 @@ func (c outage) checkDataIsLost(g *Group) error {
 			WithAction("%s; if that disk is lost, pass --backup", c.shrinkAdvice())
 	}
 	return nil
+}
+
+func (c outage) waitAdvice() string {
+	spec := c.View.Cluster
+	if task := cmp.Or(spec.TaskID, spec.SideTaskID()); task != "" {
+		return "wait for it with 'pleiad task monitor " + task + "'"
+	}
+	return "wait for it"
 }
 
 // hasData reports whether a node has, or will get, a data disk with the cluster's data.

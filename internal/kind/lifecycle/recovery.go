@@ -100,7 +100,7 @@ func (c recovery) remember() {
 
 func (c recovery) replacements() (out []kind.Replacement) {
 	for _, n := range c.Wanted.Where(c.abandons) {
-		out = append(out, replace(n, "the cluster has recovered without it")...)
+		out = append(out, replace(n, model.OpRecover, "the cluster has recovered without it")...)
 	}
 	return out
 }
@@ -110,7 +110,7 @@ func Retire(c *Cluster, d *kind.Decision, stop bool) {
 	for _, n := range c.Retired {
 		switch vm := n.Node.VM; {
 		case n.Wanted:
-			d.Replace = append(d.Replace, replace(n, "the cluster is restored from a backup")...)
+			d.Replace = append(d.Replace, replace(n, model.OpRestore, "the cluster is restored from a backup")...)
 		case !stop || vm.Deleting:
 		case n.Health.Gone():
 			d.Remove = append(d.Remove, vm.ID)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
@@ -24,9 +25,15 @@ const (
 	phaseVariable = "PHASE"
 )
 
-// Mend adds a remedy to the plan of each troubled member. remedy returns a command, or nil if there
-// is nothing to try yet.
-func (c *Cluster) Mend(remedy func(*Node) *plan.Step) {
+// Remedy is a command that may mend a node.
+type Remedy struct {
+	plan.Step
+	// Restarts is set if the node does not serve while the command runs.
+	Restarts bool
+}
+
+// Mend adds a remedy to the plan of each troubled member. remedy returns nil if there is nothing to try yet.
+func (c *Cluster) Mend(remedy func(*Node) *Remedy) {
 	for _, n := range c.Wanted {
 		if !n.Member || len(n.Plan.Steps) == 0 || n.absent() {
 			continue
@@ -34,7 +41,7 @@ func (c *Cluster) Mend(remedy func(*Node) *plan.Step) {
 		told := n.Told(StepRemedy)
 		switch {
 		case n.Troubled() && n.Health.Responsive():
-			n.Append(nodestate.LaneRepair, n.nextRemedy(remedy))
+			n.Append(nodestate.LaneRepair, n.nextRemedy(c.Budget, remedy))
 		case told != nil && (c.unconfirmed(n) || !n.hasTried(*told)): // half a remedy could leave a service stopped
 			n.Append(nodestate.LaneRepair, *told)
 		}
@@ -45,7 +52,7 @@ func (c *Cluster) Mend(remedy func(*Node) *plan.Step) {
 func (c *Cluster) unconfirmed(n *Node) bool { return n.Troubled() || !c.wardenOf(n).Sight.Current() }
 
 // nextRemedy returns the step for the current round. It changes only with the round, the phase or the symptom.
-func (n *Node) nextRemedy(remedy func(*Node) *plan.Step) plan.Step {
+func (n *Node) nextRemedy(budget *Budget, remedy func(*Node) *Remedy) plan.Step {
 	told := n.Told(StepRemedy)
 	if told != nil && treatmentOf(told).round > 0 && !n.hasTried(*told) {
 		return *told
@@ -54,8 +61,11 @@ func (n *Node) nextRemedy(remedy func(*Node) *plan.Step) plan.Step {
 	step := plan.Step{Title: "Wait for the node to recover", Command: &plan.Command{Argv: []string{"true"}}}
 	if min(n.overdue(), n.symptomFor()) >= selfHealing || n.cannotRecover() {
 		round := 1 + bits.Len64(uint64(n.overdue()/secondRemedy))
-		if r := remedy(n); r != nil && (round > t.round || t.differsFrom(r)) {
-			step, t.round, t.tried = *r, round, r.Title
+		r := remedy(n)
+		isDue := r != nil && (round > t.round || t.differsFrom(&r.Step))
+		claim := Claim{Operation: model.OpRepairNode, Reason: "Pleiad restarts it as a remedy", Steps: []string{StepRemedy}}
+		if isDue && (!r.Restarts || budget.Take(n, claim)) {
+			step, t.round, t.tried = r.Step, round, r.Title
 		}
 	}
 	if told != nil && n.inPhaseOf(told) && t == treatmentOf(told) {

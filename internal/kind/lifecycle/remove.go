@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
@@ -11,54 +12,76 @@ import (
 // its plan, which has at most plan.MaxSteps.
 const MaxLeaving = 40
 
-// Leaving returns the surplus nodes that the leader of a group should remove now. Those that are
+// Leaving returns the surplus nodes that the leader of a group should remove now, and records that. Those that are
 // gone come first, and at most one is of the group itself.
 func (c *Cluster) Leaving(g *Group) Nodes {
-	free := c.InCharge(g, c.Surplus).Where(c.mayLeave)
+	free := c.InCharge(g, c.Surplus).Where(remover{c}.mayLeave)
 	gone := func(n *Node) bool { return n.Health.Gone() }
 	leaving := slices.Concat(free.Where(gone), free.Where(func(n *Node) bool { return !gone(n) }))
-	own := leaving.First(func(n *Node) bool { return !isWorker(n) })
-	return leaving.Where(func(n *Node) bool { return isWorker(n) || n == own })
+
+	own := leaving.Where(func(n *Node) bool { return !isWorker(n) })
+	next := cmp.Or(own.First(gone), own.First(func(n *Node) bool { return n.Exit.Granted() }), own.First(func(*Node) bool { return true }))
+	leaving = leaving.Where(func(n *Node) bool { return isWorker(n) || n == next })
+
+	for _, n := range leaving[:min(len(leaving), MaxLeaving)] {
+		c.Budget.release(n)
+	}
+	return leaving
 }
 
-func (c *Cluster) mayLeave(n *Node) bool {
+// remover decides when surplus nodes go.
+type remover struct{ *Cluster }
+
+func (c remover) mayLeave(n *Node) bool {
 	switch {
 	case !n.Known || n.Unsettled || n == c.wardenOf(n).Leader: // a node cannot remove itself
 		return false
-	case neededForQuorum(n):
+	case c.Budget.isNeededForQuorum(n):
 		return false
 	case n.Health.Gone():
 		return true
-	case n.Node.VM.PowerOff, n.Health.LongSilent() && mayStop(n): // wait until it is powered off
+	case n.Node.VM.PowerOff, n.Health.LongSilent() && c.Budget.mayStop(n): // wait until it is powered off
 		return false
 	}
-	return !c.awaitsSuccessor(n)
+	return c.obstacle(n) == ""
 }
 
-func neededForQuorum(n *Node) bool {
-	neverCounted := !n.Voter && !n.Up && n.Departure == Staying
-	if isWorker(n) || !n.Known || neverCounted || n.Departure == Dismissed {
-		return false
+// obstacle says what a surplus node that runs is waiting for, apart from the quorum. It returns "" for nothing.
+func (c remover) obstacle(n *Node) string {
+	successor := successorOf(c.Cluster, n.Exit)
+	switch {
+	case n.Exit.Granted():
+	case successor != nil && !c.canTakeOver(successor, n):
+		return "its successor " + successor.Spec.Name
+	case c.Budget.isHeldByBackup(n) && isUseful(n):
+		return "the backup that it is taking"
+	case c.Restoring && isUseful(n):
+		return "the restore"
+	case heritage(c).holds(n):
+		return "the transfer of its labels"
 	}
-
-	return !n.group.HoldsWithout(n)
+	return ""
 }
 
-// awaitsSuccessor reports whether a node that is being replaced is still of use, and the wanted
-// nodes cannot do its work yet. On the control plane, that includes holding the API's address. A node
-// that stops first only waits until its successor has booted.
-func (c *Cluster) awaitsSuccessor(n *Node) bool {
-	updating := c.View.Cluster.Update != nil // after a rollback, the node has the right flavor again
-	replaced := updating || n.Health.MoveReason() != "" || n.Complaint.Text != ""
-	useful := (n.Up || isWorker(n) && n.Member) && !n.Unhealthy() && !n.Health.LongSilent()
-	if !replaced || !useful {
-		return false
+// canTakeOver has the order of each replacement. The successor reports first. It also joins first, unless it needs
+// the old node's disk or that node has failed. On the control plane, it must be able to hold the API's address.
+func (c remover) canTakeOver(successor, n *Node) bool {
+	switch {
+	case n.Health.LongSilent() || !n.Member && !n.Up:
+		return true
+	case !outlivesJoin(n):
+		return HasReported(successor)
 	}
-	if n.StopsFirst {
-		return !c.Wanted.Every(func(o *Node) bool { return o.Spec.Pool != n.Spec.Pool || HasReported(o) })
-	}
-	return !c.InCharge(c.wardenOf(n), c.Wanted).Every(IsMember) || n.group == c.Control && !c.Control.Wanted.Every(holdsAddress)
+	return hasJoined(successor) && (n.group != c.Control || holdsAddress(successor))
 }
+
+// isUseful reports whether a node still does its work.
+func isUseful(n *Node) bool {
+	return (n.Up || isWorker(n) && n.Member) && !n.Unhealthy() && !n.absent()
+}
+
+// outlivesJoin reports whether a node stays until its successor has joined.
+func outlivesJoin(n *Node) bool { return isUseful(n) && !n.StopsFirst }
 
 // Eviction has the leader's steps that remove one node, in order.
 type Eviction []Stage
@@ -76,10 +99,7 @@ func Evictions(leader *Node, leaving Nodes, of func(*Node) Eviction) []plan.Step
 	var steps []plan.Step
 	first := map[string]string{} // by lane; the clock of the other nodes starts when it is their turn
 	for _, n := range leaving[:min(len(leaving), MaxLeaving)] {
-		lane := nodestate.LaneDrain
-		if n.Health.Gone() {
-			lane = nodestate.LaneMembership
-		}
+		lane := laneOf(n)
 		if first[lane] == "" {
 			first[lane] = n.Spec.Name
 		}
@@ -95,10 +115,17 @@ func Evictions(leader *Node, leaving Nodes, of func(*Node) Eviction) []plan.Step
 	return steps
 }
 
+func laneOf(leaving *Node) string {
+	if leaving.Health.Gone() {
+		return nodestate.LaneMembership
+	}
+	return nodestate.LaneDrain
+}
+
 // stoppable returns the ids of the surplus nodes to power off because they are silent, so that
 // their workloads do not run twice.
 func (c *Cluster) stoppable() []string {
-	return ids(c.Surplus.Where(func(n *Node) bool { return n.Known && n.Health.Stoppable() && mayStop(n) }))
+	return ids(c.Surplus.Where(func(n *Node) bool { return n.Known && n.Health.Stoppable() && c.Budget.mayStop(n) }))
 }
 
 // removable returns the ids of the surplus nodes that the cluster has forgotten, or never knew.

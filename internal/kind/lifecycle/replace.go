@@ -6,6 +6,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // replaceTroubledAfter is how long the remedies get before a node whose agent answers is replaced.
@@ -27,16 +28,30 @@ func (c replacer) replacements() []kind.Replacement {
 	}
 	// Other nodes go one at a time. If a cause is not in the nodes, the first successor fails as well,
 	// and the cluster does not come to rest.
-	reasons := []func(*Node) string{incurableReason}
-	if !c.Reconfiguring || c.View.Cluster.TaskID == "" {
-		reasons = append(reasons, moveReason)
+	if n := c.Wanted.NextInTurn(func(n *Node) bool { return c.incurableReason(n) != "" }); n != nil {
+		return repair(n, c.incurableReason(n))
 	}
-	for _, reason := range reasons {
-		if n := c.Wanted.NextInTurn(func(n *Node) bool { return reason(n) != "" }); n != nil {
-			return replace(n, reason(n))
-		}
+	if n := c.Wanted.NextInTurn(func(n *Node) bool { return n.Health.MoveReason() != "" }); n != nil && c.mayMove() {
+		return replace(n, moveOperation(n), n.Health.MoveReason())
 	}
 	return nil
+}
+
+// mayMove reports whether a healthy node may get a successor. What users have asked for comes first.
+func (c replacer) mayMove() bool {
+	spec := c.View.Cluster
+	return spec.SideTaskID() == "" && !c.Restoring && (!c.Reconfiguring || spec.TaskID == "")
+}
+
+// moveOperation returns the operation behind Health.MoveReason.
+func moveOperation(n *Node) string {
+	switch {
+	case n.Node.VM.Leaving:
+		return model.OpEvacuateNode
+	case n.Health.Outdated():
+		return model.OpChangeClusterVersion
+	}
+	return model.OpUpdateCluster
 }
 
 // atRest reports whether no node is joining or leaving, and the leaders report.
@@ -54,9 +69,9 @@ func (c replacer) failedOf(g *Group) []kind.Replacement {
 		switch {
 		case lost == "" && broken == "":
 		case orphaned && (n.Health.Inactive() || failedUpgrade(n)):
-			return replace(n, cmp.Or(lost, broken))
-		case g.Responsive() && (broken != "" || !vacating && g.HoldsWithout(n)):
-			return replace(n, cmp.Or(lost, broken))
+			return repair(n, cmp.Or(lost, broken))
+		case g.Responsive() && (broken != "" || !vacating && c.Budget.CanLose(n)):
+			return repair(n, cmp.Or(lost, broken))
 		}
 	}
 	return nil
@@ -75,17 +90,25 @@ func (c replacer) failedWorkers() (out []kind.Replacement) {
 	budget := max(1, len(c.Workers)/5) - (len(c.Workers) - c.Workers.Count(IsMember))
 	for _, n := range c.Workers {
 		if why := brokenReason(n); why != "" {
-			out = append(out, replace(n, why)...)
+			out = append(out, repair(n, why)...)
 		} else if why := lostReason(n); why != "" && budget > 0 {
-			out = append(out, replace(n, why)...)
+			out = append(out, repair(n, why)...)
 			budget--
 		}
 	}
 	return out
 }
 
-func replace(n *Node, why string) []kind.Replacement {
-	return []kind.Replacement{{NodeID: n.Node.VM.ID, Why: why}}
+func replace(n *Node, operation, why string) []kind.Replacement {
+	return []kind.Replacement{{NodeID: n.Node.VM.ID, Operation: operation, Why: why}}
+}
+
+// repair replaces a node that does not work. For one that never has, the reason may be an upgrade.
+func repair(n *Node, why string) []kind.Replacement {
+	if why == n.Health.MoveReason() {
+		return replace(n, moveOperation(n), why)
+	}
+	return replace(n, model.OpRepairNode, why)
 }
 
 // lostReason returns why a member is lost, or "".
@@ -106,10 +129,10 @@ func brokenReason(n *Node) string {
 
 // incurableReason returns why a node whose agent answers must be replaced, or "". A symptom alone is
 // not enough, unless the node has stopped serving and its group can spare it.
-func incurableReason(n *Node) string {
+func (c replacer) incurableReason(n *Node) string {
 	failing := n.Complaint.Text != ""
 	if n.Unhealthy() {
-		failing = n.group.HoldsWithout(n)
+		failing = c.Budget.CanLose(n)
 	}
 	if !failing || !n.Health.Responsive() || mayStillRecover(n) {
 		return ""
@@ -121,5 +144,3 @@ func incurableReason(n *Node) string {
 func mayStillRecover(n *Node) bool {
 	return n.Health.Unexcused(n.overdue()) < replaceTroubledAfter || n.symptomFor() < secondRemedy
 }
-
-func moveReason(n *Node) string { return n.Health.MoveReason() }

@@ -50,11 +50,17 @@ func unconfirmed(n *Node) bool { return n.ToldTo(StepConfirm) && !n.Did(StepConf
 func (o *Rollout) UnderWay() bool { return len(o.Behind)+len(o.Busy) > 0 }
 
 // Advance returns the nodes whose turn begins now. While the rollout is paused, those are only the nodes
-// on which other values have failed. canSpare reports whether the cluster works while a node takes its values.
-func (o *Rollout) Advance(paused bool, canSpare func(*Node) bool) Nodes {
+// on which other values have failed. restarts reports whether a node stops serving while it takes its values.
+func (o *Rollout) Advance(paused bool, restarts func(*Node) bool) Nodes {
+	claim := Claim{Operation: model.OpUpdateCluster, Reason: "it restarts with other settings", Steps: []string{StepSettings, StepConfirm}}
+
 	o.taking = o.Behind.Where(func(n *Node) bool { return unconfirmed(n) || o.RollingBack() && !n.Member })
 	if len(o.taking) == 0 && len(o.Behind) > 0 && len(o.Busy) == 0 && !paused {
-		o.taking = o.next(canSpare)
+		o.taking = o.next(func(n *Node) bool { return !restarts(n) || o.c.Budget.Allows(n, claim) })
+	}
+
+	for _, n := range o.taking.Where(IsMember).Where(restarts) {
+		o.c.Budget.Grant(n, claim)
 	}
 	return o.taking
 }

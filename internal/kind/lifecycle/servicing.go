@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"strings"
+
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -20,6 +22,8 @@ func Service(c *Cluster) map[string]kind.NodeService {
 
 func problem(n *Node) string {
 	switch {
+	case n.Exit != nil:
+		return "it " + n.Exit.Predicate()
 	case !n.Wanted:
 		return "it is being removed"
 	case !HasReported(n):
@@ -38,12 +42,13 @@ func problem(n *Node) string {
 type servicer struct{ *Cluster }
 
 func (c servicer) departure(n *Node) error {
-	return model.Errorf(model.CodeStateError, "node %s is being removed", n.Spec.Name).WithAction("follow that with 'pleiad cluster check %s'", c.View.Cluster.Name)
+	return model.Errorf(model.CodeStateError, "node %s %s", n.Spec.Name, strings.TrimPrefix(problem(n), "it ")).
+		WithAction("follow that with 'pleiad cluster check %s'", c.View.Cluster.Name)
 }
 
-// restartRisk lets a node that has failed restart at any time, because that cannot make things worse.
+// restartRisk is nil if the restart only has to wait for its turn.
 func (c servicer) restartRisk(n *Node) error {
-	if !n.Voter || failed(n) || n.group.MayRestart(n) {
+	if !n.Voter || c.Budget.CouldSpare(n) {
 		return nil
 	}
 	return model.Errorf(model.CodeStateError, "%s would lose its quorum while %s restarts, because %s", c.Quorum, n.Spec.Name, weakness(n)).
@@ -61,7 +66,7 @@ func (c servicer) replaceRisk(n *Node) error {
 	case !warden.Responsive() || lacksMajority(warden, failed):
 		return model.Errorf(model.CodeStateError, "no node can join cluster %s while %s does not work", name, c.Quorum).
 			WithAction("restart the failed nodes; if they are lost, run 'pleiad cluster recover %s'", name)
-	case n.Voter && !failed(n) && !n.group.MayRestart(n):
+	case n.Voter && !c.Budget.CouldSpare(n):
 		return model.Errorf(model.CodeStateError, "%s needs %s for its quorum, because %s", c.Quorum, n.Spec.Name, weakness(n)).
 			WithAction("restart or replace that node first")
 	}
@@ -71,8 +76,11 @@ func (c servicer) replaceRisk(n *Node) error {
 // weakness names another node of the group that does not work.
 func weakness(n *Node) string {
 	other := n.group.Nodes.First(func(o *Node) bool { return o != n && (!staysUp(o) || !o.alive() || o.Unhealthy()) })
-	if other == nil {
+	switch {
+	case other == nil:
 		return "too few other nodes work"
+	case other.Exit != nil:
+		return other.Exit.String()
 	}
 	return other.Spec.Name + " does not work"
 }

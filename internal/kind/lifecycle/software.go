@@ -15,6 +15,10 @@ type Software interface {
 	Complaints(leader *Node) (map[string]Complaint, Sight)
 	// ForgetStep returns the id of the leader's step after which the cluster no longer knows a node.
 	ForgetStep(n *Node) string
+	// Bequeaths reports whether a leader can read what users have set on a member; see Cluster.Heritages.
+	Bequeaths(leader, n *Node) bool
+	// Heritage returns the part of what the leader has read that the node's successor gets, or "".
+	Heritage(n *Node, output string) string
 	// Operation returns the operation of a task that a node is working on. It reads the desired plan.
 	Operation(n *Node) string
 	// Idle says why a node that has done all its steps is not up, e.g. "is waiting for etcd".

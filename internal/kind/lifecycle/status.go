@@ -170,8 +170,10 @@ func (c *Cluster) removalStatus() string {
 			return left + "; " + n.Spec.Name + " is being powered off"
 		case c.leavesByItself(n):
 			return left + "; " + c.Activity(n)
-		case neededForQuorum(n):
+		case c.Budget.isNeededForQuorum(n) && (n.Exit == nil || !n.Exit.Handover):
 			return left + "; " + n.Spec.Name + " is still needed for the quorum of " + c.Quorum
+		case n.Known && !n.Health.Gone() && (remover{c}).obstacle(n) != "":
+			return left + "; " + n.Spec.Name + " waits for " + remover{c}.obstacle(n)
 		}
 	}
 	if n := c.Control.Leader; n != nil && n.Current() != nil {

@@ -142,8 +142,12 @@ func (w *World) Apply(id string, p plan.Plan) error {
 	return nil
 }
 
-// Replace replaces a node. The new node gets a different number.
+// Replace replaces a node, as a user can. The new node gets a different number.
 func (w *World) Replace(old *kind.Node) {
+	w.replace(old, kind.Replacement{Operation: model.OpReplaceNode, Why: "a user asked for it"})
+}
+
+func (w *World) replace(old *kind.Node, r kind.Replacement) {
 	for _, spec := range w.Kind.Nodes(w.View.Cluster) {
 		if spec.Name == old.VM.Name {
 			g := w.View.Cluster.Group(spec.Pool)
@@ -152,6 +156,7 @@ func (w *World) Replace(old *kind.Node) {
 			w.grow(spec.Pool)
 			for _, n := range w.View.Nodes[existing:] {
 				w.predecessors[n.VM] = append(slices.Clone(w.predecessors[predecessor]), predecessor)
+				w.View.Cluster.NoteSuccessor(model.NewDisruption(predecessor, r.Operation, r.Why, w.View.Now), n.VM.Name, spec.DataDisk.SizeGB > 0)
 			}
 			return
 		}
@@ -215,6 +220,11 @@ func (w *World) ChangeImage(version string) {
 	c.State, c.TaskID = model.ClusterResizing, "task-3"
 }
 
+// Note stores the disruptions in a decision.
+func (w *World) Note(d kind.Decision) {
+	w.View.Cluster.Disruptions = w.View.Cluster.Disruptions.Without(d.Ended...).With(d.Noted...)
+}
+
 // Publish stores the published properties and the endpoint.
 func (w *World) Publish(d kind.Decision) {
 	if w.View.Cluster.ExtendedProperties == nil {
@@ -237,6 +247,7 @@ func (w *World) CarryOut() error {
 	if len(d.Issue) > 0 {
 		return nil
 	}
+	w.Note(d)
 	for _, id := range d.Stop {
 		w.ByID(id).VM.PowerOff, w.ByID(id).VM.State = true, model.VMStopped
 	}
@@ -250,7 +261,7 @@ func (w *World) CarryOut() error {
 		w.ByID(id).VM.Deleting = true
 	}
 	for _, r := range d.Replace {
-		w.Replace(w.ByID(r.NodeID))
+		w.replace(w.ByID(r.NodeID), r)
 	}
 	for id, p := range d.Apply {
 		if err := w.Apply(id, p); err != nil {
@@ -263,7 +274,7 @@ func (w *World) CarryOut() error {
 
 // Idle reports whether there is nothing to do.
 func Idle(d kind.Decision) bool {
-	return len(d.Issue)+len(d.Apply)+len(d.Publish)+len(d.Stop)+len(d.Remove)+len(d.Replace)+len(d.Forget) == 0
+	return len(d.Issue)+len(d.Noted)+len(d.Ended)+len(d.Apply)+len(d.Publish)+len(d.Stop)+len(d.Remove)+len(d.Replace)+len(d.Forget) == 0
 }
 
 // RunAll creates and deletes VMs, and lets all nodes that are reporting run their plans, until

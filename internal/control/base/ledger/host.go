@@ -19,7 +19,7 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 		}
 		h, known := l.fleet.Host(p.HostID)
 		u, err := HostUsages.Get(tx, p.HostID)
-		if !known || err != nil || u.Closed { // the host may have been deleted
+		if !known || err != nil || u.Closed && !p.Follows { // the host may have been deleted
 			return cmp.Or(store.IgnoreNotFound(err), errHostFull)
 		}
 		tenant, err := tenantOf(tx, p.TenantID)

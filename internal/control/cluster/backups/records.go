@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
@@ -15,6 +16,9 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
+
+// holdLimit is how long planned work on a node waits for a backup that a user has asked for.
+const holdLimit = time.Hour
 
 // draft is a backup that has not begun.
 type draft struct {
@@ -93,6 +97,10 @@ func (c *Core) begin(tx *store.Tx, d draft) error {
 	if !inService(cl) {
 		return model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl))
 	}
+	if leaving := cl.Disruptions.Departure(d.hidden.NodeID); leaving.Granted() {
+		return model.Errorf(model.CodeStateError, "no node can take a backup while %s", leaving).
+			WithAction("try again when 'pleiad node list %s' shows a node that is Ready", cl.Name)
+	}
 	if cl.Backup != nil {
 		running, err := store.ClusterBackups.Get(tx, cl.Backup.BackupID)
 		if err != nil {
@@ -117,6 +125,9 @@ func (c *Core) begin(tx *store.Tx, d draft) error {
 		}
 	}
 	cl.Backup = &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, BaseID: b.BaseID}
+	if !b.Scheduled {
+		cl.Backup.HoldsUntil = c.Now() + holdLimit.Milliseconds()
+	}
 	return errors.Join(store.ClusterBackups.Put(tx, b), Secrets.Put(tx, d.hidden), store.Clusters.Put(tx, cl))
 }
 

@@ -45,7 +45,7 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, o
 	if err != nil {
 		return nil, err
 	}
-	return c.startRestore(ctx, w, r, clusters.OpRestore, why)
+	return c.startRestore(ctx, w, r, model.OpRestore, why)
 }
 
 // planRestore checks a request, but not the backup's file. If plan is nil, it is the kind's PlanRestore.
@@ -119,7 +119,7 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 		if n.VM.Pool != "" || !cl.ControlPlane.Has(n.VM.Number) {
 			continue
 		}
-		_, _, err = c.Clusters.ReplaceNode(ctx, w, cl.ID, kind.Replacement{NodeID: n.VM.ID, Why: why}, start)
+		_, _, err = c.Clusters.ReplaceNode(ctx, w, cl.ID, kind.Replacement{NodeID: n.VM.ID, Operation: operation, Why: why}, start)
 		if !errors.Is(err, model.ErrorOf(model.CodeUnfulfillableAffinities)) {
 			break
 		}

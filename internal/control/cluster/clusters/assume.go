@@ -13,7 +13,7 @@ func AssumeDone(c *Core, tx *store.Tx, cl *model.Cluster) error {
 	if cl.State == model.ClusterPendingDelete {
 		return (&Reconciler{Core: c}).forget(tx, cl.ID)
 	}
-	if cl.Action, cl.Restart = nil, nil; cl.TaskID != "" {
+	if cl.Action, cl.Restart, cl.Disruptions = nil, nil, nil; cl.TaskID != "" {
 		cl.State, cl.Endpoint = model.ClusterReady, cmp.Or(cl.Endpoint, "unknown")
 		cl.TaskID, cl.PreviousSize, cl.Restore, cl.Recovery = "", nil, nil, nil
 		if err := c.Updater().End(tx, cl); err != nil {

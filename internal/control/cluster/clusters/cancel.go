@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -29,6 +30,8 @@ func (s *Service) Undo(ctx context.Context, t *model.Task) (*model.Task, error) 
 	switch cl := r.before; {
 	case t.Operation == opResume && (cl.Endpoint == "" || cl.Restore != nil): // there is no earlier state to return to
 		err = r.stopWaiting(ctx)
+	case t.Operation == model.OpReplaceNode:
+		err = r.keepNode(ctx, t)
 	case tasks.HasOpenStep(t, stepReplaceNodes):
 		err = r.stopUpgrade(ctx, t.Steps[0].Options[optionPreviousImage])
 	case cl.PreviousSize != nil:
@@ -58,6 +61,36 @@ func (r *resize) stopWaiting(ctx context.Context) error {
 		cl.State, cl.ErrorReason, cl.TaskID = model.ClusterRecoverableError, cause.Error(), ""
 		cl.SetDrain(model.DrainOptions{})
 		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, r.task))
+	})
+}
+
+// keepNode undoes a replacement that a user has asked for.
+func (r *resize) keepNode(ctx context.Context, canceled *model.Task) error {
+	r.setSteps(slices.Concat(r.kind.Steps(r.after), r.kind.Removal(r.after))...)
+	name := canceled.Steps[0].Options[model.OptionChange]
+
+	return r.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Lookup(tx, store.Clusters, r.before.ID, model.CodeClusterNotFound)
+		if err != nil {
+			return err
+		}
+		all, _, err := store.VMs.List(tx, store.Query{Index: "clusterId", Value: cl.ID})
+		if err != nil {
+			return err
+		}
+
+		kept := false
+		if i := slices.IndexFunc(all, func(v *model.VM) bool { return v.Name == name }); i >= 0 {
+			kept, err = r.takeBack(tx, cl, all[i], all)
+		}
+		if err != nil || !kept {
+			return cmp.Or[error](err, tasks.ClusterStateError(cl, model.OpCancel, "node %s has begun to leave, or does not work", name).
+				WithAction("wait for its successor with 'pleiad task monitor %s'", canceled.ID))
+		}
+
+		cl.TaskID = r.task.ID
+		cl.SetDrain(model.DrainOptions{})
+		return tasks.PutWithCluster(tx, r.task, cl)
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
+	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
@@ -127,6 +128,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	case model.ClusterFatalError:
 		return 0, nil
 	}
+	if r.Updater().IsAbandoned(cl) {
+		return 0, r.showRetry(ctx, w, id, r.Updater().Abandon(ctx, w, id))
+	}
 	k, err := r.KindOf(cl)
 	if err != nil {
 		return 0, r.showRetry(ctx, w, id, err)
@@ -143,6 +147,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		// New secrets change the decision, so issue requeues the cluster.
 		return 0, r.showRetry(ctx, w, id, r.issue(ctx, w, cl.ID, d.Issue))
 	}
+	if current, err := disruptions.Store(ctx, w, cl, view, d); err != nil || !current {
+		return 0, r.showRetry(ctx, w, id, err)
+	}
 	keeper := datadisks.Keeper{Base: r.Base, Writer: w, Ledger: r.Ledger}
 	if err := keeper.TendFor(ctx, view, &d); err != nil {
 		return 0, r.showRetry(ctx, w, id, err)
@@ -158,7 +165,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	for _, n := range k.Nodes(cl) {
 		if node := view.NodeNamed(n.Name); node != nil && r.VMs.IsStranded(node.VM) {
-			d.Replace = append(d.Replace, kind.Replacement{NodeID: node.VM.ID, Why: "host " + node.VM.Host + " does not answer"})
+			why := "host " + node.VM.Host + " does not answer"
+			d.Replace = append(d.Replace, kind.Replacement{NodeID: node.VM.ID, Operation: model.OpRepairNode, Why: why})
 		}
 	}
 	if cl.TaskID == "" {

@@ -20,8 +20,9 @@ import (
 // the next reconciliation retries it.
 func (r *Reconciler) replaceNodes(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, lost []kind.Replacement) error {
 	sameVersion := func(_ *store.Tx, now *model.Cluster) error {
-		if now.ImageID != cl.ImageID || now.UpgradeCanceled != cl.UpgradeCanceled || rollsBack(now) != rollsBack(cl) {
-			return ConcurrentChange(now) // the reason for the replacement may be gone
+		isSameVersion := now.ImageID == cl.ImageID && now.UpgradeCanceled == cl.UpgradeCanceled && rollsBack(now) == rollsBack(cl)
+		if !isSameVersion || now.SideTaskID() != cl.SideTaskID() {
+			return ConcurrentChange(now) // the reason for the replacement may be gone, or a user needs the node
 		}
 		return nil
 	}
@@ -112,6 +113,7 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 			}
 			v.Cost = []model.QuotaLineItem{}
 			now.SetNodes(after)
+			now.NoteSuccessor(departure(now, v, lost, c.Now()), to, r.Nodes()[0].DataDisk.SizeGB > 0)
 			message := fmt.Sprintf("%s replaces %s: %s", to, old.Name, lost.Why)
 			now.Conditions = model.SetCondition(now.Conditions, model.Condition{Type: model.ConditionNodesReplaced, Status: "True", Reason: "Replaced",
 				Message: "last repair, started " + time.UnixMilli(c.Now()).UTC().Format("2006-01-02 15:04 UTC: ") + message, Time: c.Now()})
@@ -129,6 +131,14 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 		})
 	})
 	return old.Name, to, err
+}
+
+func departure(cl *model.Cluster, v *model.VM, r kind.Replacement, now int64) model.Disruption {
+	d := model.NewDisruption(v, r.Operation, r.Why, now)
+	if r.Operation != model.OpRepairNode && r.Operation != model.OpEvacuateNode {
+		d.TaskID = cl.TaskID
+	}
+	return d
 }
 
 // ConcurrentChange is the error of an operation whose cluster has changed since it was read.

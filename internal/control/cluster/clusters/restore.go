@@ -7,9 +7,6 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// OpRestore is the operation of a task that package backups starts, and this package carries out.
-const OpRestore = "RESTORE_CLUSTER"
-
 // Backups lets a new cluster start from a backup.
 type Backups interface {
 	admission.Backups

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
+	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -36,10 +37,11 @@ func (s *Service) ResumeClusterWith(ctx context.Context, id string, drain model.
 		return nil, err
 	}
 	for _, n := range k.Nodes(cl) {
-		if v := here[n.Name]; v == nil || !s.failedToStart(v) {
+		if v := here[n.Name]; v == nil || !s.failedToStart(cl, v) {
 			continue
 		}
-		if _, _, err := s.ReplaceNode(ctx, s.Writer, id, kind.Replacement{NodeID: here[n.Name].ID, Why: "it failed to start or register"}, nil); err != nil {
+		failed := kind.Replacement{NodeID: here[n.Name].ID, Operation: model.OpRepairNode, Why: "it failed to start or register"}
+		if _, _, err := s.ReplaceNode(ctx, s.Writer, id, failed, nil); err != nil {
 			return nil, err
 		}
 	}
@@ -71,8 +73,11 @@ func (s *Service) ResumeClusterWith(ctx context.Context, id string, drain model.
 	})
 }
 
-// failedToStart reports whether a VM could not be created or never registered.
-func (c *Core) failedToStart(v *model.VM) bool {
+// failedToStart reports whether a VM could not be created or never registered, or has vanished before its cluster was up.
+func (c *Core) failedToStart(cl *model.Cluster, v *model.VM) bool {
+	if cl.Endpoint == "" && model.ConditionOf(v.Conditions, vms.ConditionPresent).Status == "False" {
+		return true
+	}
 	if v.Deleting || v.State != model.VMStarted {
 		return v.State == model.VMError || c.VMs.IsStranded(v)
 	}

@@ -3,16 +3,12 @@ package clusters
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
-	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
-	"github.com/pleiad/pleiad/internal/control/infra/nodes"
-	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -32,7 +28,10 @@ func (r *resize) stopUpgrade(ctx context.Context, previousImage string) error {
 			return err
 		}
 		for _, v := range all {
-			if err := r.undoReplacement(tx, cl, v, all); err != nil {
+			if v.SourceImageID == cl.ImageID {
+				continue
+			}
+			if _, err := r.takeBack(tx, cl, v, all); err != nil {
 				return err
 			}
 		}
@@ -69,49 +68,13 @@ func noWayBack(cl *model.Cluster) error {
 		WithAction("name an image with 'pleiad cluster change-version %s --image-id IMAGE', which also ends this task", cl.Name)
 }
 
-// undoReplacement takes back a node that is being replaced for its image, and drops its successor.
-// It does nothing for any other node.
-func (r *resize) undoReplacement(tx *store.Tx, cl *model.Cluster, old *model.VM, all []*model.VM) error {
-	replaced := !hasNode(cl, old) && len(old.Cost) == 0 && old.SourceImageID != cl.ImageID
-	if !replaced || !inGoodOrder(old) || r.isSilent(old) {
-		return nil
+// takeBack undoes the replacement of a node, and reports whether that was still possible.
+func (c *Core) takeBack(tx *store.Tx, cl *model.Cluster, old *model.VM, all []*model.VM) (bool, error) {
+	d := cl.Disruptions.Departure(old.ID)
+	if d == nil || !disruptions.MayReturn(*d) || !inGoodOrder(old) || c.isSilent(old) {
+		return false, nil
 	}
-	var successor *model.VM
-	for _, v := range all {
-		newer := v.ID > old.ID && (successor == nil || v.ID > successor.ID) // ids grow with time
-		if newer && v.Pool == old.Pool && v.SourceImageID == cl.ImageID && hasNode(cl, v) {
-			successor = v
-		}
-	}
-	if successor == nil {
-		return nil
-	}
-	if plans, err := controlPlans(tx, all); err != nil || !lifecycle.MayReturn(old, plans) {
-		return err
-	}
-	group := cl.Group(old.Pool)
-	*group = group.Without(successor.Number).With(old.Number)
-	back, dropped := *old, *successor
-	back.Cost, dropped.Cost = successor.Cost, []model.QuotaLineItem{}
-	return errors.Join(store.VMs.Put(tx, &back), store.VMs.Put(tx, &dropped), datadisks.HandOver(tx, cl, successor, old))
-}
-
-// controlPlans returns the steps that each control plane node was last sent, by its id.
-func controlPlans(tx *store.Tx, all []*model.VM) (map[string][]plan.Step, error) {
-	plans := map[string][]plan.Step{}
-	for _, v := range all {
-		if v.Pool != "" {
-			continue
-		}
-		p, err := nodes.Plans.Get(tx, v.ID)
-		if errors.Is(err, store.ErrNotFound) {
-			continue
-		} else if err != nil {
-			return nil, err
-		}
-		plans[v.ID] = p.Steps
-	}
-	return plans, nil
+	return disruptions.TakeBack(tx, cl, old, all)
 }
 
 // returnToImage gives a cluster the image that all its nodes have, so that later nodes get it too.

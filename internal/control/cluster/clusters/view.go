@@ -9,6 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
+	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -136,6 +137,7 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 		v.Nodes = append(v.Nodes, n)
 	}
 	slices.SortFunc(v.Nodes, func(a, b kind.Node) int { return strings.Compare(a.VM.Name, b.VM.Name) })
+	disruptions.Complete(&v)
 	err = datadisks.MarkEmpty(c.Store, &v)
 	return v, err
 }

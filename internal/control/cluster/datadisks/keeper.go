@@ -100,6 +100,7 @@ func (k *Keeper) create(ctx context.Context, cl *model.Cluster, n node, loss dis
 		vm.DataDisk.SizeGB = n.disk.CapacityGB // the size that the quota is for
 	}
 	room := placement.Node{Name: vm.Name, Resources: model.Capacity{Disk: int64(vm.DataDisk.SizeGB) << 30}, Hosts: []string{vm.HostID}}
+	room.Follows = true
 	request := placement.Request{Tenant: placement.Tenant{ID: p.Occupant()}, Nodes: []placement.Node{room}}
 	return k.Ledger.Place(ctx, request, func(places []placement.Placement) error {
 		return k.UpdateLedgers(ctx, func(tx *store.Tx) error {

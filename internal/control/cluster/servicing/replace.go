@@ -30,7 +30,7 @@ func (s *Service) Replace(ctx context.Context, clusterID, node string, spec mode
 	task := s.NewTask(model.OpReplaceNode, model.Entity{ID: clusterID, Kind: "cluster"}, steps...)
 	task.Steps[0].Options = map[string]string{model.OptionChange: n.VM.Name}
 
-	replacement := kind.Replacement{NodeID: n.VM.ID, Why: "a user asked for it"}
+	replacement := kind.Replacement{NodeID: n.VM.ID, Operation: model.OpReplaceNode, Why: "a user asked for it"}
 	_, _, err = s.ReplaceNode(ctx, s.Writer, clusterID, replacement, func(tx *store.Tx, cl *model.Cluster) error {
 		if err := tasks.CheckIdle(tx, cl, model.OpReplaceNode); err != nil {
 			return err

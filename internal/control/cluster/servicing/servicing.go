@@ -3,7 +3,6 @@
 package servicing
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -77,8 +76,11 @@ func (s *Service) Nodes(clusterID string) ([]model.ClusterNode, error) {
 			Readiness: string(health.ReadinessOf(&observed, v)), Problem: service.Problem,
 			LastHeartbeatTime: s.Tracker.LastHeartbeat(v.ID), Units: unitsOf(n, service),
 		}
-		if r := in.Cluster.Restart; r != nil && r.NodeID == v.ID {
-			shown.Readiness, shown.Problem = string(health.NodeNotReady), cmp.Or(shown.Problem, "it is restarting")
+		if d := in.Cluster.Disruptions.Interruption(v.ID); d != nil {
+			shown.Readiness, shown.Problem = string(health.NodeNotReady), strings.TrimSuffix("it "+d.Predicate()+"; "+shown.Problem, "; ")
+		}
+		if in.Cluster.Disruptions.Departure(v.ID).Granted() {
+			shown.Readiness = string(health.NodeNotReady)
 		}
 		if n.Address().IsValid() {
 			shown.Address = n.Address().String()

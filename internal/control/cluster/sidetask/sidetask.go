@@ -72,6 +72,8 @@ type Follower struct {
 	Step string
 	// Limit, if set, is how long the step may take.
 	Limit time.Duration
+	// Act, if set, runs before each Check. An error for users fails the step.
+	Act   func(context.Context, tasks.Writer, kind.View) error
 	Check Check
 	// End, if set, runs in the transaction that ends the step.
 	End func(*store.Tx, *model.Cluster) error
@@ -119,14 +121,14 @@ func (f Follower) Reconcile(ctx context.Context, w *reconcile.Writer, id string)
 	if err != nil || !f.follows(t) {
 		return 0, store.IgnoreNotFound(err)
 	}
-	p, err := f.progress(t)
+	p, err := f.progress(ctx, w, t)
 	if err != nil {
 		return 0, err
 	}
 	return interval, w.Update(ctx, func(tx *store.Tx) error { return f.record(tx, id, p) })
 }
 
-func (f Follower) progress(t *model.Task) (p kind.Progress, err error) {
+func (f Follower) progress(ctx context.Context, w tasks.Writer, t *model.Task) (p kind.Progress, err error) {
 	cl, err := store.Clusters.Get(f.Store, t.Entity.ID)
 	switch {
 	case errors.Is(err, store.ErrNotFound), err == nil && cl.State == model.ClusterPendingDelete:
@@ -142,6 +144,15 @@ func (f Follower) progress(t *model.Task) (p kind.Progress, err error) {
 	if err != nil {
 		return p, err
 	}
+	if f.Act != nil {
+		err = f.Act(ctx, w, v)
+	}
+	if cause, ok := errors.AsType[*model.Error](err); ok {
+		return Failed(cause), nil
+	} else if err != nil {
+		return p, err
+	}
+
 	p, err = f.Check(k, v)
 	if overdue := f.Limit > 0 && f.Now()-t.QueuedTime > f.Limit.Milliseconds(); overdue && !p.State.Finished() {
 		p = Failed(model.Errorf(model.CodeNodeStepFailed, "the change has not reached all nodes in %.0f minutes: %s", f.Limit.Minutes(), p.Message).

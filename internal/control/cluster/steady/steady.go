@@ -103,7 +103,7 @@ func at(v *kind.View, now int64, silence time.Duration) *kind.View {
 // isCalm reports whether nothing is wrong, and nothing is left to do. Some remedies repeat
 // periodically, so two equal decisions prove nothing about a cluster in trouble.
 func isCalm(d kind.Decision) bool {
-	work := len(d.Issue) + len(d.Apply) + len(d.Stop) + len(d.Remove) + len(d.Replace)
+	work := len(d.Issue) + len(d.Noted) + len(d.Ended) + len(d.Apply) + len(d.Stop) + len(d.Remove) + len(d.Replace)
 	isWrong := func(c model.Condition) bool { return c.Status != "True" }
 	return d.Ready && work == 0 && !slices.ContainsFunc(d.Conditions, isWrong)
 }

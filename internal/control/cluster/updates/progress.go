@@ -115,3 +115,30 @@ func (u Updater) Undo(ctx context.Context, w tasks.Writer, canceled *model.Task)
 		return tasks.PutWithCluster(tx, task, cl)
 	})
 }
+
+// IsAbandoned reports whether a restore or a recovery has ended the task of an update that is not rolled back yet.
+func (u Updater) IsAbandoned(cl *model.Cluster) bool { return isAbandoned(u.Store, cl) }
+
+func isAbandoned(r store.Reader, cl *model.Cluster) bool {
+	if cl.Update == nil || cl.Update.RollingBack {
+		return false
+	}
+
+	t, err := store.Tasks.Get(r, cl.TaskID)
+	return err == nil && (t.Operation == model.OpRestore || t.Operation == model.OpRecover)
+}
+
+// Abandon starts the rollback of such an update. The cluster's new task waits for it.
+func (u Updater) Abandon(ctx context.Context, w tasks.Writer, id string) error {
+	return w.UpdateLedgers(ctx, func(tx *store.Tx) error {
+		cl, err := store.Clusters.Get(tx, id)
+		if err != nil || !isAbandoned(tx, cl) {
+			return store.IgnoreNotFound(err)
+		}
+
+		if err := u.rollBack(tx, cl); err != nil {
+			return err
+		}
+		return store.Clusters.Put(tx, cl)
+	})
+}

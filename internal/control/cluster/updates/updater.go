@@ -127,6 +127,7 @@ func (u Updater) newTask(c *change) (task *model.Task, err error) {
 		task = u.NewTask(model.OpGrowDataDisks, entity, stepGrow)
 	default:
 		task = u.CompletedTask(model.OpUpdateCluster, entity)
+		task.Steps[0].Warnings = pendingWarnings(c.before)
 	}
 	if text := c.String(); text != "" {
 		task.Steps[0].Options = map[string]string{model.OptionChange: text}
@@ -136,6 +137,15 @@ func (u Updater) newTask(c *change) (task *model.Task, err error) {
 		task.Steps[0].Warnings = u.BackupWarnings(k, c.after)
 	}
 	return task, err
+}
+
+// pendingWarnings keeps a repeated request from looking like the success of the first one.
+func pendingWarnings(cl *model.Cluster) []model.Error {
+	if cl.Update == nil || cl.TaskID == "" {
+		return nil
+	}
+	return []model.Error{*model.Errorf(model.CodeConcurrentTask, "an earlier update has not reached all nodes of cluster %s, and may be rolled back", cl.Name).
+		WithAction("follow it with 'pleiad task monitor %s'", cl.TaskID)}
 }
 
 func (u Updater) begin(tx *store.Tx, c *change, task *model.Task) error {
