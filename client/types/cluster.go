@@ -93,6 +93,8 @@ type Cluster struct {
 	FormerRetentionMinutes int `json:"formerRetentionMinutes,omitempty"`
 	// BackupSchedule applies if the cluster's type and image support backups.
 	BackupSchedule BackupSchedule `json:"backupSchedule,omitzero"`
+	// What the cluster is doing, and what waits for its turn. The state does not tell all of them apart.
+	Operations []ClusterOperation `json:"operations,omitempty"`
 	// Whether a change of version was canceled, so that nodes of the previous image stay.
 	UpgradeCanceled bool `json:"upgradeCanceled,omitempty"`
 	// When the cluster upgrades itself to the image of its type. Omitted if it does not.

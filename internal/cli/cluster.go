@@ -44,7 +44,7 @@ var clusters = resource[types.Cluster, client.Clusters]{
 	}),
 	scripted:  map[string]func(types.Cluster) string{"Conditions": func(c types.Cluster) string { return conditionsText(c.Conditions) }},
 	forPeople: companyColumns(func(c types.Cluster) types.Egress { return c.Egress }, func(c types.Cluster) []string { return c.PasswordsFor }),
-	optional:  []column[types.Cluster]{clusterOutdated},
+	optional:  []column[types.Cluster]{clusterOperations, clusterOutdated},
 	fetched:   rolesColumn,
 	state:     func(c types.Cluster) string { return string(c.State) },
 	list:      client.Clusters.List,
@@ -55,6 +55,7 @@ var clusters = resource[types.Cluster, client.Clusters]{
 
 // clusterChoices are the values that only some clusters have.
 var clusterChoices = []column[types.Cluster]{
+	{"In progress", operationsText},
 	{"Data disks", func(c types.Cluster) string { return gigabytesText(c.DataDiskGB) }},
 	{"Disks grow to", func(c types.Cluster) string { return gigabytesText(c.DataDiskLimitGB) }},
 	{"Settings", func(c types.Cluster) string { return pairsText(c.Settings) }},

@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/operation"
 )
 
 var tasks = resource[types.Task, client.Tasks]{
@@ -153,7 +154,7 @@ VM, disk or backup deletes it. Deletions and restores cannot be canceled.`,
 			if err != nil {
 				return err
 			}
-			if effect, refusal := convert.To[*model.Task](t).CancelEffect(); refusal == nil { // otherwise the server says why not
+			if effect, refusal := operation.CancelEffect(convert.To[*model.Task](t)); refusal == nil { // otherwise the server says why not
 				if err := s.prompt.confirm(fmt.Sprintf("cancel %s of %s and %s", t.Operation, entityText(*t), effect)); err != nil {
 					return err
 				}

@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/operation"
 )
 
 var errInterrupted = errors.New("interrupted")
@@ -69,7 +70,7 @@ func (w *taskWaiter) watch(ctx context.Context, task types.Task, label string) (
 		err = errInterrupted
 	}
 	next := fmt.Sprintf(`follow it with "pleiad task monitor %s"`, task.ID)
-	if _, refusal := convert.To[*model.Task](task).CancelEffect(); refusal == nil {
+	if _, refusal := operation.CancelEffect(convert.To[*model.Task](task)); refusal == nil {
 		next += fmt.Sprintf(` or cancel it with "pleiad task cancel %s"`, task.ID)
 	}
 	return task, fmt.Errorf("%w; the task is still running, %s", err, next)

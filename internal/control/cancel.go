@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -15,7 +16,7 @@ func (c *Controller) CancelTask(ctx context.Context, id string) (*model.Task, er
 	if err != nil {
 		return nil, err
 	}
-	if _, err := t.CancelEffect(); err != nil {
+	if _, err := operation.CancelEffect(t); err != nil {
 		return nil, err
 	}
 	switch t.Operation {

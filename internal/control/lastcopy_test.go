@@ -125,7 +125,8 @@ func TestRecoveryWaitsForAStartingServer(t *testing.T) {
 	upgrade := w.holdAt("serve", w.upgrade)
 
 	_, err := w.recover("")
-	checkRefusal(t, err, "node db-server-1 is starting with the data of cluster db; wait for it with 'pleiad task monitor "+upgrade.ID)
+	checkRefusal(t, err, "node db-server-1 is starting with the data of cluster db: db-server-0 is being replaced by db-server-1")
+	checkRefusal(t, err, "wait for it with 'pleiad task monitor "+upgrade.ID)
 
 	close(w.release)
 	w.Done(upgrade, nil)

@@ -239,6 +239,8 @@ type Decision struct {
 	Conditions []model.Condition
 	// NotReady has the names of the wanted nodes that do not work yet, or any more.
 	NotReady []string
+	// ToEvacuate has the names of the wanted nodes that must leave their hosts.
+	ToEvacuate []string
 	// Duties has the VM.Duty of the nodes that have one, by id.
 	Duties map[string]string
 	// Untried has the ids of the wanted nodes that have never worked.

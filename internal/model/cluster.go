@@ -120,6 +120,10 @@ type Cluster struct {
 	Update         *RunningUpdate   `json:"runningUpdate,omitempty" client:"-"`
 	Action         *RunningAction   `json:"runningAction,omitempty" client:"-"`
 	Restart        *RunningRestart  `json:"runningRestart,omitempty" client:"-"`
+	// Operations are computed for each answer.
+	Operations []ClusterOperation `json:"operations,omitempty" doc:"What the cluster is doing, and what waits for its turn. The state does not tell all of them apart."`
+	// NodesToEvacuate is observed.
+	NodesToEvacuate []string `json:"nodesToEvacuate,omitempty" client:"-" doc:"Names of the first 100 nodes that must leave their hosts, and have no successor yet."`
 	// Disruptions are written in the transaction that decides them.
 	Disruptions Disruptions `json:"disruptions,omitempty" client:"-" doc:"Why nodes are down or leaving."`
 	// PreviousSize is set from the start of a resize until the cluster is ready again.

@@ -134,8 +134,9 @@ type RunningBackup struct {
 	BackupID string `json:"backupId"`
 	NodeID   string `json:"nodeId" doc:"Node that takes the backup."`
 	BaseID   string `json:"baseId,omitempty" doc:"Full backup that an incremental one builds on."`
-	// HoldsUntil is 0 for a scheduled backup.
-	HoldsUntil int64 `json:"holdsUntil,omitempty" doc:"Until then, planned work on the node waits for the backup. Milliseconds since the Unix epoch."`
+	// TaskID and HoldsUntil are not set for a scheduled backup.
+	TaskID     string `json:"taskId,omitempty"`
+	HoldsUntil int64  `json:"holdsUntil,omitempty" doc:"Until then, planned work on the node waits for the backup. Milliseconds since the Unix epoch."`
 }
 
 // Holds reports whether planned work on a node must wait for the backup, which may be nil.

@@ -80,7 +80,8 @@ func (w *world) isSettled() bool {
 	}
 
 	isAmiss := func(n *node) bool { return !n.wanted || !n.serves() }
-	return cl.State == model.ClusterReady && len(w.voters) == cl.ControlPlane.Count && !slices.ContainsFunc(w.existing(), isAmiss)
+	isIdle := cl.State == model.ClusterReady && len(w.Observer.Observe(cl).Operations) == 0
+	return isIdle && len(w.voters) == cl.ControlPlane.Count && !slices.ContainsFunc(w.existing(), isAmiss)
 }
 
 // checkOutcomes compares the cluster with the last request of each sort.
@@ -112,7 +113,9 @@ func (w *world) checkOutcomes() {
 }
 
 // hasChanged is false for an update that has failed, or that has found the values that it asks for.
-func hasChanged(t *model.Task) bool { return t.State == model.TaskCompleted && t.Steps[0].Options != nil }
+func hasChanged(t *model.Task) bool {
+	return t.State == model.TaskCompleted && t.Steps[0].Options != nil
+}
 
 // hasChecked reports whether a check may have started an upgrade of its own.
 func (w *world) hasChecked() bool {
@@ -134,7 +137,15 @@ type auditor struct{ testing.TB }
 
 func (auditor) Error(args ...any) { fail(ruleAudit, "%s", fmt.Sprint(args...)) }
 
-func (w *world) audit() { (&controltest.World{T: auditor{w.in.T}, Store: w.store}).Audit() }
+func (w *world) audit() {
+	w.wait(time.Minute, nil)
+
+	audited := &controltest.World{T: auditor{w.in.T}, Store: w.store}
+	audited.Audit()
+	if open := audited.Unfinished(); open != "" {
+		fail(ruleAudit, "tasks that no user has started are still open: %s", open)
+	}
+}
 
 // describe shows the cluster as Pleiad sees it, and its nodes as they are.
 func (w *world) describe() string {
@@ -148,6 +159,9 @@ func (w *world) describe() string {
 		}
 	}
 
+	if cl := w.cluster(); cl != nil {
+		fmt.Fprintf(&b, "%+v\n", cl.Disruptions)
+	}
 	for _, t := range w.openTasks() {
 		fmt.Fprintln(&b, controltest.Describe(t))
 	}

@@ -35,7 +35,7 @@ type explorer struct {
 
 func (e explorer) leavesOut(r request) bool {
 	switch r.operation {
-	case "DELETE_CLUSTER": // it ends the run
+	case model.OpDeleteCluster: // it ends the run
 		return e.r.IntN(20) > 0
 	case model.OpEnterMaintenance: // no task of the cluster keeps it out, so it meets all others
 		return e.r.IntN(4) == 0

@@ -40,7 +40,7 @@ var requests = []request{
 	{model.OpEnterMaintenance, "host enter-maintenance", chooseHost, evacuate},
 	{"EXIT_MAINTENANCE_MODE", "host exit-maintenance", among(hosts...), returnHost},
 	{model.OpCancel, "task cancel", chooseTask, cancel},
-	{"DELETE_CLUSTER", "cluster delete db", nil, deleteCluster},
+	{model.OpDeleteCluster, "cluster delete db", nil, deleteCluster},
 }
 
 func pick[T any](r *rand.Rand, from []T) (none T) {

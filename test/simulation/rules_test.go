@@ -15,6 +15,7 @@ const (
 	ruleData      = "data"
 	ruleQuorum    = "quorum"
 	ruleSuccessor = "successor"
+	ruleReason    = "reason"
 	ruleRefusal   = "refusal"
 	ruleTask      = "task"
 	ruleProgress  = "progress"
@@ -83,10 +84,33 @@ func (w *world) checkMove(before quorum) {
 		fail(ruleData, "no disk has the last acknowledged write")
 	}
 
+	w.checkReasons()
+
 	after := w.quorum()
 	founding := after.voters > before.voters
 	if before.voters >= 3 && before.holds() && !after.holds() && !founding && !w.faultIsRecent() {
 		fail(ruleQuorum, "%d of %d voters worked, and now %d of %d do", before.working, before.voters, after.working, after.voters)
+	}
+}
+
+// checkReasons looks for a node that is down although nothing has failed, and for a reason that users do not see.
+func (w *world) checkReasons() {
+	cl := w.cluster()
+	for _, n := range w.nodes {
+		isDown := n.proven && !n.deleted && !n.vm.Deleting && !n.works() && !w.harmed && !w.delayed
+		if isDown && cl.Disruptions.Departure(n.vm.ID) == nil && cl.Disruptions.Interruption(n.vm.ID) == nil {
+			fail(ruleReason, "%s is down without a reason", n.name())
+		}
+	}
+
+	if len(cl.Disruptions) == 0 {
+		return
+	}
+	running := w.Observer.Observe(cl).Operations
+	for _, d := range cl.Disruptions {
+		if !slices.ContainsFunc(running, func(o model.ClusterOperation) bool { return slices.Contains(o.Nodes, d.Node) }) {
+			fail(ruleReason, "%s, but the operations are %v", &d, running)
+		}
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/pleiad/pleiad/internal/operation"
 )
 
 // fixedSeeds is how many seeds CI runs, from 1.
@@ -109,6 +111,16 @@ func onAllCores(next func() bool) {
 		})
 	}
 	wg.Wait()
+}
+
+// Pleiad starts the background operations by itself, after an evacuation of a host, a fault or a renewal of certificates.
+func TestEachOperationHasARequest(t *testing.T) {
+	for _, op := range operation.All {
+		isRequested := op.Class != "" && op.Class != operation.Creation && op.Route != ""
+		if isRequested && !slices.ContainsFunc(requests, func(r request) bool { return r.operation == op.Name }) {
+			t.Errorf("got no request for the %s, want one in requests_test.go", op.Title)
+		}
+	}
 }
 
 func TestSameSeedGivesTheSameRun(t *testing.T) {

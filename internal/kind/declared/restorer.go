@@ -57,6 +57,10 @@ func (r restorer) PlanRestore(v kind.View, b *model.ClusterBackup, _ kind.Origin
 		return nil, err
 	}
 	if c := newCluster(r.kind, &v); !c.Control.Responsive() || lifecycle.NeedsRecovery(c.Cluster) {
+		if d := v.Cluster.Disruptions.First(func(d model.Disruption) bool { return d.Pool == "" && d.InTime(v.Now) }); d != nil {
+			return nil, model.Errorf(model.CodeStateError, "cluster %s cannot load a backup while %s", v.Cluster.Name, d).
+				WithAction("wait until 'pleiad cluster show %[1]s' no longer lists that; if it does not end, see 'pleiad cluster recover %[1]s --dry-run'", v.Cluster.Name)
+		}
 		return nil, model.Errorf(model.CodeStateError, "no %s of cluster %s works", r.kind.control().Name, v.Cluster.Name).
 			WithAction("see 'pleiad cluster recover %s --dry-run', or run 'pleiad cluster create --from-backup %s'", v.Cluster.Name, b.Name)
 	}

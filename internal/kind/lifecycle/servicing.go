@@ -58,6 +58,9 @@ func (c servicer) restartRisk(n *Node) error {
 func (c servicer) replaceRisk(n *Node) error {
 	name, warden := c.View.Cluster.Name, c.wardenOf(n)
 	switch {
+	case len(c.Surplus) > 0 && n.Member && c.Surplus[0].Exit != nil:
+		return model.Errorf(model.CodeStateError, "cluster %s is still removing a node: %s", name, c.Surplus[0].Exit).
+			WithAction("wait until that node is gone; 'pleiad cluster check %s' shows the progress", name)
 	case len(c.Surplus) > 0 && n.Member:
 		return model.Errorf(model.CodeStateError, "cluster %s is still removing %s", name, listOf(c.Surplus.Names())).
 			WithAction("wait until that node is gone; 'pleiad cluster check %s' shows the progress", name)

@@ -53,6 +53,9 @@ func (c *Cluster) Report(d *kind.Decision, s Status) {
 	if notReady := c.Wanted.Where(func(n *Node) bool { return !ready(n) || !n.Health.Responsive() }); len(notReady) > 0 {
 		d.NotReady = notReady.Names()
 	}
+	if leaving := c.Wanted.Where(func(n *Node) bool { return n.Node != nil && n.Node.VM.Leaving }); len(leaving) > 0 {
+		d.ToEvacuate = leaving.Names()
+	}
 	d.Untried = ids(c.Wanted.Where(func(n *Node) bool { return HasAddress(n) && !n.Member && !n.Up }))
 	d.Duties = duties(c.All)
 	d.Conditions = assessor{c}.conditions(s)

@@ -32,9 +32,22 @@ function Version({ cluster }: { cluster: Cluster }) {
   );
 }
 
+const state = stateColumn(clusterState);
+
+/** The state does not tell operations apart, so their titles stand below it. */
+const stateAndOperations: Column<Cluster> = {
+  ...state,
+  cell: (cluster) => (
+    <>
+      {state.cell?.(cluster)}
+      {cluster.operations && <small class="muted">{cluster.operations.map((o) => o.title).join(", ")}</small>}
+    </>
+  ),
+};
+
 export const clusterColumns: Column<Cluster>[] = [
   nameColumn(clusters),
-  stateColumn(clusterState),
+  stateAndOperations,
   projectColumn,
   optional(t.field.nodes, nodeCount),
   optional<Cluster>(t.field.version, software, (cluster) => <Version cluster={cluster} />),

@@ -13,6 +13,9 @@ export const clusterTexts = {
     deletesDataDisks: "The data disks of the removed nodes will be deleted",
     dataDisks: "Data disks",
     group: "Group",
+    inProgress: "In progress",
+    operation: (detail?: string, waitsFor?: string) =>
+      [detail, waitsFor && `waits for the ${waitsFor}`].filter(Boolean).join("; ") || "running",
     podNetwork: "Pod network",
     serviceNetwork: "Service network",
     resumeHere: "Resume from the failed step",

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -42,7 +43,7 @@ func (w *cancelingWriter) update(ctx context.Context, commit func(context.Contex
 		if err != nil {
 			return err
 		}
-		if _, err := t.CancelEffect(); err != nil {
+		if _, err := operation.CancelEffect(t); err != nil {
 			return err
 		}
 		End(t, cause, w.base.Now())

@@ -1,10 +1,10 @@
 package tasks
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -19,32 +19,60 @@ func PutWithCluster(tx *store.Tx, t *model.Task, cl *model.Cluster) error {
 	return store.Tasks.Put(tx, t)
 }
 
-// CheckIdle refuses an operation on a cluster that has a task, an action or a restart, or has never worked.
-func CheckIdle(r store.Reader, cl *model.Cluster, operation string) error {
-	id := cmp.Or(cl.TaskID, cl.SideTaskID())
-	if id == "" {
-		return CheckWorked(cl, operation)
+// Running returns a cluster's operations.
+func Running(r store.Reader, cl *model.Cluster) ([]model.ClusterOperation, error) {
+	if cl.TaskID == "" {
+		return operation.Running(cl, nil), nil
 	}
-	t, err := store.Lookup(r, store.Tasks, id, model.CodeTaskNotFound)
+
+	t, err := store.Lookup(r, store.Tasks, cl.TaskID, model.CodeTaskNotFound)
+	return operation.Running(cl, t), err
+}
+
+// Admit refuses an operation that conflicts with a running one. Each operation calls it in the transaction that starts it.
+func Admit(r store.Reader, cl *model.Cluster, name string) error {
+	running, err := Running(r, cl)
 	if err != nil {
 		return err
 	}
-	refusal := ClusterStateError(cl, operation, "cluster %s is busy with %s", cl.Name, t.Operation).WithAction("wait with 'pleiad task monitor %s'", id)
-	if _, err := t.CancelEffect(); err == nil && t.Operation != model.OpCreateCluster {
-		refusal.Action += ", or cancel that task"
+	return operation.Admit(cl, running, name)
+}
+
+// AdmitChange is like Admit, and also needs a cluster that has worked.
+func AdmitChange(r store.Reader, cl *model.Cluster, name string) error {
+	if err := Admit(r, cl, name); err != nil {
+		return err
 	}
-	return refusal
+	return CheckWorked(cl, name)
+}
+
+// TakeOver admits a task, and makes it the cluster's own. It ends the previous one, and why says so in that one's
+// error. The caller stores the cluster and the new task.
+func (b Base) TakeOver(tx *store.Tx, cl *model.Cluster, t *model.Task, why string) error {
+	if err := Admit(tx, cl, t.Operation); err != nil {
+		return err
+	}
+
+	if cl.TaskID != "" {
+		cause := model.Errorf(model.CodeConcurrentTask, "%s", why).With("task", t.ID).WithAction("follow it with 'pleiad task monitor %s'", t.ID)
+		if err := EndByID(tx, cl.TaskID, cause, b.Now()); err != nil {
+			return err
+		}
+	}
+
+	cl.State, cl.TaskID, cl.ErrorReason = model.ClusterResizing, t.ID, ""
+	return SetProject(tx, t, cl.ProjectID)
 }
 
 // CheckWorked refuses an operation on a cluster that has never worked, is being deleted, or has no tenant yet.
-func CheckWorked(cl *model.Cluster, operation string) error {
+func CheckWorked(cl *model.Cluster, name string) error {
 	switch {
 	case cl.State == model.ClusterPendingDelete:
-		return ClusterStateError(cl, operation, "cluster %s is being deleted", cl.Name).WithAction("follow it with 'pleiad task monitor %s'", cl.TaskID)
+		return ClusterStateError(cl, name, "cluster %s is being deleted", cl.Name).WithAction("follow it with 'pleiad task monitor %s'", cl.TaskID)
 	case cl.Warm:
-		return ClusterStateError(cl, operation, "cluster %s is in a warm pool", cl.Name).WithAction("claim it with 'pleiad cluster create'")
+		return ClusterStateError(cl, name, "cluster %s is in a warm pool", cl.Name).WithAction("claim it with 'pleiad cluster create'")
 	case cl.Endpoint == "" || cl.State == model.ClusterFatalError:
-		return ClusterStateError(cl, operation, "cluster %s is %s, and is not up", cl.Name, cl.State).
+		return ClusterStateError(cl, name, "cluster %s is %s, and is not up", cl.Name, cl.State).
 			WithAction("%s", UntilReady(cl))
 	}
 	return nil

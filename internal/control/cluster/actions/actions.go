@@ -60,7 +60,7 @@ func idleCluster(r store.Reader, id string) (*model.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cl, tasks.CheckIdle(r, cl, model.OpRunAction)
+	return cl, tasks.AdmitChange(r, cl, model.OpRunAction)
 }
 
 func find(cl *model.Cluster, offered []model.ClusterAction, name string) (none model.ClusterAction, _ error) {

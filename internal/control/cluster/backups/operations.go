@@ -75,6 +75,7 @@ func (s *Service) CreateBackup(ctx context.Context, clusterID string, spec model
 	b := d.backup
 	b.Name = cmp.Or(spec.Name, b.Name)
 	task := s.NewTask(opCreate, model.Entity{ID: b.ID, Kind: noun}, opCreate)
+	d.taskID = task.ID
 	tasks.SetStep(task, opCreate, model.TaskStarted, "", nil, s.Now())
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		if n, err := store.ClusterBackups.Count(tx, store.Query{Index: "manual", Value: b.ProjectID}); err != nil {

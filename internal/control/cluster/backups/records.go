@@ -25,6 +25,8 @@ type draft struct {
 	kind.BackupMethod
 	backup *model.ClusterBackup
 	hidden *secret
+	// taskID is empty for a scheduled backup.
+	taskID string
 }
 
 // plan returns a new backup of a cluster.
@@ -64,7 +66,7 @@ func (c *Core) plan(cl *model.Cluster) (draft, error) {
 	node := v.Nodes[slices.IndexFunc(v.Nodes, func(n kind.Node) bool { return n.VM.ID == hidden.NodeID })]
 	method := k.BackupMethod(cmp.Or(node.Image, v.Image))
 	b.Format = method.Format
-	return draft{method, b, hidden}, nil
+	return draft{BackupMethod: method, backup: b, hidden: hidden}, nil
 }
 
 // roleCounts returns the sizes that a copy of a cluster inherits, apart from those of its workers' pools.
@@ -95,7 +97,8 @@ func (c *Core) begin(tx *store.Tx, d draft) error {
 		return err
 	}
 	if !inService(cl) {
-		return model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl))
+		return cmp.Or[error](tasks.Admit(tx, cl, opCreate),
+			model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl)))
 	}
 	if leaving := cl.Disruptions.Departure(d.hidden.NodeID); leaving.Granted() {
 		return model.Errorf(model.CodeStateError, "no node can take a backup while %s", leaving).
@@ -126,7 +129,7 @@ func (c *Core) begin(tx *store.Tx, d draft) error {
 	}
 	cl.Backup = &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, BaseID: b.BaseID}
 	if !b.Scheduled {
-		cl.Backup.HoldsUntil = c.Now() + holdLimit.Milliseconds()
+		cl.Backup.TaskID, cl.Backup.HoldsUntil = d.taskID, c.Now()+holdLimit.Milliseconds()
 	}
 	return errors.Join(store.ClusterBackups.Put(tx, b), Secrets.Put(tx, d.hidden), store.Clusters.Put(tx, cl))
 }

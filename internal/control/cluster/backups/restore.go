@@ -191,16 +191,19 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 
 // supersede gives a cluster a task. It cancels the previous one and the running backup, which may be waiting
 // for a control plane that will never answer.
-func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, task *model.Task, why string) (err error) {
-	canceled := model.Errorf(model.CodeConcurrentTask, "%s", why).With("task", task.ID)
-	if cl.Backup != nil {
-		err = errors.Join(remove(tx, cl.Backup.BackupID), c.EndOpen(tx, cl.Backup.BackupID, opCreate, canceled))
+func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, task *model.Task, why string) error {
+	if err := c.TakeOver(tx, cl, task, why); err != nil {
+		return err
 	}
-	if cl.TaskID != "" {
-		err = errors.Join(err, tasks.EndByID(tx, cl.TaskID, canceled, c.Now()))
+
+	if running := cl.Backup; running != nil {
+		cl.Backup = nil
+		canceled := model.Errorf(model.CodeConcurrentTask, "%s", why).With("task", task.ID)
+		if err := errors.Join(remove(tx, running.BackupID), c.EndOpen(tx, running.BackupID, opCreate, canceled)); err != nil {
+			return err
+		}
 	}
-	cl.State, cl.TaskID, cl.ErrorReason, cl.Backup = model.ClusterResizing, task.ID, "", nil
-	return errors.Join(err, tasks.SetProject(tx, task, cl.ProjectID), store.Tasks.Put(tx, task))
+	return store.Tasks.Put(tx, task)
 }
 
 // newerVolumes warns of the volumes whose claims a backup does not have. They stay with the cluster,

@@ -158,6 +158,7 @@ func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decisi
 func (r *Reconciler) describe(cl *model.Cluster, d kind.Decision) {
 	cl.Conditions = slices.DeleteFunc(slices.Clone(cl.Conditions), func(c model.Condition) bool { return c.Type == conditionReconciled })
 	cl.NotReadyNodes = d.NotReady[:min(len(d.NotReady), model.MaxNotReadyNodes)]
+	cl.NodesToEvacuate = d.ToEvacuate[:min(len(d.ToEvacuate), model.MaxNotReadyNodes)]
 	for _, cond := range d.Conditions {
 		cond.Time = r.Now()
 		cl.Conditions = model.SetCondition(cl.Conditions, cond)

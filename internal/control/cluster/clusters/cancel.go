@@ -67,7 +67,7 @@ func (r *resize) stopWaiting(ctx context.Context) error {
 // keepNode undoes a replacement that a user has asked for.
 func (r *resize) keepNode(ctx context.Context, canceled *model.Task) error {
 	r.setSteps(slices.Concat(r.kind.Steps(r.after), r.kind.Removal(r.after))...)
-	name := canceled.Steps[0].Options[model.OptionChange]
+	name := canceled.Change()
 
 	return r.Update(ctx, func(tx *store.Tx) error {
 		cl, err := store.Lookup(tx, store.Clusters, r.before.ID, model.CodeClusterNotFound)

@@ -114,9 +114,6 @@ func (s *Service) delete(ctx context.Context, id string, volumes bool) (*model.T
 		if err != nil {
 			return err
 		}
-		if cl.State == model.ClusterPendingDelete {
-			return tasks.ClusterStateError(cl, opDelete, "cluster %s is already being deleted", cl.Name).WithAction("follow it with 'pleiad task monitor %s'", cl.TaskID)
-		}
 		users, err := serviceUsers(tx, id)
 		if err != nil {
 			return err
@@ -125,42 +122,10 @@ func (s *Service) delete(ctx context.Context, id string, volumes bool) (*model.T
 			return model.Errorf(model.CodeContainerNotEmpty, "other clusters use nodes of cluster %s: %s", cl.Name, strings.Join(users, ", ")).
 				With("id", id).With("kind", "cluster").WithAction("delete them first")
 		}
-		if err := s.supersede(tx, cl, model.Errorf(model.CodeConcurrentTask, "the cluster is being deleted").With("task", task.ID)); err != nil {
+		if err := s.TakeOver(tx, cl, task, "the cluster is being deleted"); err != nil {
 			return err
 		}
-		cl.State, cl.TaskID, cl.DeleteVolumes = model.ClusterPendingDelete, task.ID, volumes
-		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+		cl.State, cl.DeleteVolumes = model.ClusterPendingDelete, volumes
+		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
-}
-
-// supersede ends a cluster's running task, if it has one.
-func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, cause *model.Error) error {
-	if cl.TaskID == "" {
-		return nil
-	}
-	return tasks.EndByID(tx, cl.TaskID, cause, c.Now())
-}
-
-// supersedable refuses an operation on a cluster that never became ready, or that has a task of
-// another operation. A task that undoes a canceled one gives way to any.
-func supersedable(r store.Reader, cl *model.Cluster, operation, participle string) error {
-	if cl.SideTaskID() != "" {
-		return tasks.CheckIdle(r, cl, operation)
-	}
-	if cl.State == model.ClusterReady || (cl.State == model.ClusterRecoverableError && cl.Endpoint != "") {
-		return nil
-	}
-	refusal := tasks.ClusterStateError(cl, operation, "cluster %s is %s; it must have been READY to be %s", cl.Name, cl.State, participle).
-		WithAction("%s", tasks.UntilReady(cl))
-	if cl.State != model.ClusterResizing {
-		return refusal
-	}
-	t, err := store.Lookup(r, store.Tasks, cl.TaskID, model.CodeTaskNotFound)
-	if err != nil || t.Operation == operation || t.Operation == model.OpCancel {
-		return err
-	}
-	if _, err := t.CancelEffect(); err == nil {
-		return refusal.WithAction("wait until its task ends, or cancel it with 'pleiad task cancel %s'", t.ID)
-	}
-	return refusal
 }

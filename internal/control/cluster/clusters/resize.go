@@ -55,7 +55,7 @@ func (s *Service) resize(ctx context.Context, id string, named []string, drain m
 	if err := drain.Validate(); err != nil {
 		return nil, err
 	}
-	r, err := s.newResize(id, opResize, func(cl *model.Cluster) error { return supersedable(s.Store, cl, opResize, "resized") })
+	r, err := s.newResize(id, opResize, func(cl *model.Cluster) error { return tasks.AdmitChange(s.Store, cl, opResize) })
 	if err != nil {
 		return nil, err
 	}
@@ -162,9 +162,7 @@ func (r *resize) commit(tx *store.Tx) error {
 			return ConcurrentChange(now)
 		}
 	}
-	superseded := model.Errorf(model.CodeConcurrentTask, "a later resize, task %s, has superseded this one", r.task.ID).
-		With("task", r.task.ID).WithAction("follow it with 'pleiad task monitor %s'", r.task.ID)
-	if err := r.supersede(tx, now, superseded); err != nil {
+	if err := r.TakeOver(tx, now, r.task, "a later resize, task "+r.task.ID+", has superseded this one"); err != nil {
 		return err
 	}
 	if now.PreviousSize == nil {
@@ -175,7 +173,6 @@ func (r *resize) commit(tx *store.Tx) error {
 	if now.Reserved, err = ledger.Sum(now.Reserved, r.after.Reserved); err != nil {
 		return err
 	}
-	now.State, now.ErrorReason, now.TaskID = model.ClusterResizing, "", r.task.ID
 	return errors.Join(store.Clusters.Put(tx, now), store.Tasks.Put(tx, r.task))
 }
 

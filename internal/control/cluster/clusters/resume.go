@@ -28,7 +28,7 @@ func (s *Service) ResumeClusterWith(ctx context.Context, id string, drain model.
 	if err := drain.Validate(); err != nil {
 		return nil, err
 	}
-	cl, k, p, err := s.lookup(id, resumable)
+	cl, k, p, err := s.lookup(id, func(cl *model.Cluster) error { return resumable(s.Store, cl) })
 	if err != nil {
 		return nil, err
 	}
@@ -52,10 +52,12 @@ func (s *Service) ResumeClusterWith(ctx context.Context, id string, drain model.
 		if err != nil {
 			return err
 		}
-		if err := resumable(cl); err != nil {
+		if err := resumable(tx, cl); err != nil {
 			return err
 		}
-		cl.State = model.ClusterResizing
+		if err := s.TakeOver(tx, cl, task, ""); err != nil {
+			return err
+		}
 		if cl.Endpoint == "" {
 			cl.State = model.ClusterCreating
 		}
@@ -67,7 +69,7 @@ func (s *Service) ResumeClusterWith(ctx context.Context, id string, drain model.
 			steps = append(steps, stepReplaceNodes)
 		}
 		task.Steps = s.NewTask(opResume, task.Entity, steps...).Steps
-		cl.TaskID, cl.ErrorReason, cl.UpgradeCanceled = task.ID, "", false
+		cl.UpgradeCanceled = false
 		cl.SetDrain(model.DrainOptions{Force: drain.Force || cl.ForceDrain, TimeoutSeconds: cmp.Or(drain.TimeoutSeconds, cl.DrainTimeoutSeconds)})
 		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
@@ -85,9 +87,9 @@ func (c *Core) failedToStart(cl *model.Cluster, v *model.VM) bool {
 	return errors.Is(err, store.ErrNotFound) && c.Tracker.Silent(v.ID, c.Now()) >= registerDeadline.Milliseconds()
 }
 
-func resumable(cl *model.Cluster) error {
-	if cl.State == model.ClusterRecoverableError {
-		return nil
+func resumable(r store.Reader, cl *model.Cluster) error {
+	if err := tasks.Admit(r, cl, opResume); err != nil || cl.State == model.ClusterRecoverableError {
+		return err
 	}
 	return tasks.ClusterStateError(cl, opResume, "cluster %s is %s; there is nothing to resume", cl.Name, cl.State).
 		WithAction("if something is wrong, 'pleiad cluster check %s' says what to do", cl.Name)

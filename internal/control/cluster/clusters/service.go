@@ -26,7 +26,7 @@ const (
 	opCreate        = model.OpCreateCluster
 	opResize        = model.OpResizeCluster
 	opResume        = model.OpResumeCluster
-	opDelete        = "DELETE_CLUSTER"
+	opDelete        = model.OpDeleteCluster
 	opChangeVersion = model.OpChangeClusterVersion
 
 	stepReserve      = "RESERVE_RESOURCE"

@@ -46,7 +46,7 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if err != nil {
 			return err
 		}
-		if err := changeable(tx, now); err != nil {
+		if err := tasks.AdmitChange(tx, now, opChangeVersion); err != nil {
 			return err
 		}
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
@@ -64,17 +64,11 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if err := checkChange(tx, k, now, here, untried, img); err != nil {
 			return err
 		}
-		if err := tasks.SetProject(tx, task, now.ProjectID); err != nil {
-			return err
-		}
-
-		canceled := model.Errorf(model.CodeConcurrentTask, "the cluster is being changed to image %s", img.Name).With("task", task.ID)
-		if err := s.supersede(tx, now, canceled); err != nil {
+		if err := s.TakeOver(tx, now, task, "the cluster is being changed to image "+img.Name); err != nil {
 			return err
 		}
 
 		now = withImage(now, k, img)
-		now.State, now.ErrorReason, now.TaskID = model.ClusterResizing, "", task.ID
 		now.UpgradeCanceled, now.PreviousSize = false, nil
 		now.SetDrain(drain)
 		if err := addons.Store(tx, s.Ledger, *now, model.AddOnChange{}); err != nil {
@@ -83,11 +77,6 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 
 		return store.Tasks.Put(tx, task)
 	})
-}
-
-// changeable refuses to change a cluster that has another task or never became ready.
-func changeable(r store.Reader, cl *model.Cluster) error {
-	return supersedable(r, cl, opChangeVersion, "changed to another version")
 }
 
 // withImage returns a copy of a cluster that has another image, whose kind is k. New settings get

@@ -56,9 +56,11 @@ func New(base tasks.Base, tracker *nodes.Tracker, replica string, alive func() (
 	return &Observer{Base: base, tracker: tracker, replica: replica, alive: alive, began: base.Now(), passes: map[string]int64{}}
 }
 
-// Observe returns a copy of a cluster as users should see it; see health.Observe.
+// Observe returns a copy of a cluster as users should see it, with its operations; see health.Observe.
 func (o *Observer) Observe(cl *model.Cluster) model.Cluster {
-	return health.Observe(*cl, health.Evidence{Now: o.Now(), Reconciled: o.reconciled(cl.ID), Node: o.node})
+	observed := health.Observe(*cl, health.Evidence{Now: o.Now(), Reconciled: o.reconciled(cl.ID), Node: o.node})
+	observed.Operations, _ = tasks.Running(o.Store, cl) // the others are still worth showing if the task cannot be read
+	return observed
 }
 
 // Settling reports whether this replica has just started or reconnected, and so may not have

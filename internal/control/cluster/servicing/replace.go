@@ -32,13 +32,12 @@ func (s *Service) Replace(ctx context.Context, clusterID, node string, spec mode
 
 	replacement := kind.Replacement{NodeID: n.VM.ID, Operation: model.OpReplaceNode, Why: "a user asked for it"}
 	_, _, err = s.ReplaceNode(ctx, s.Writer, clusterID, replacement, func(tx *store.Tx, cl *model.Cluster) error {
-		if err := tasks.CheckIdle(tx, cl, model.OpReplaceNode); err != nil {
-			return err
-		}
 		if !cl.SameNodes(in.Cluster) { // a repair has begun since the kind was asked
 			return clusters.ConcurrentChange(cl)
 		}
-		cl.State, cl.ErrorReason, cl.TaskID = model.ClusterResizing, "", task.ID
+		if err := s.TakeOver(tx, cl, task, ""); err != nil {
+			return err
+		}
 		cl.SetDrain(drain)
 		return tasks.PutWithCluster(tx, task, cl)
 	})

@@ -38,7 +38,7 @@ func (s *Service) Restart(ctx context.Context, clusterID, node string, spec mode
 		if err != nil {
 			return err
 		}
-		if err := tasks.CheckIdle(tx, cl, model.OpRestartNode); err != nil {
+		if err := tasks.AdmitChange(tx, cl, model.OpRestartNode); err != nil {
 			return err
 		}
 

@@ -115,5 +115,5 @@ func (s *Service) idleNode(clusterID, node, operation string) (in Inspection, n 
 	if n, err = in.Node(node); err != nil {
 		return in, n, err
 	}
-	return in, n, tasks.CheckIdle(s.Store, in.Cluster, operation)
+	return in, n, tasks.AdmitChange(s.Store, in.Cluster, operation)
 }

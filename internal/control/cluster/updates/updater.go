@@ -93,7 +93,7 @@ func (u Updater) plan(r store.Reader, id string, spec model.ClusterUpdateSpec) (
 			return nil, err
 		}
 	}
-	return c, tasks.CheckIdle(r, cl, model.OpUpdateCluster)
+	return c, tasks.AdmitChange(r, cl, model.OpUpdateCluster)
 }
 
 func nodesOf(r store.Reader, cl *model.Cluster) ([]*model.VM, error) {
@@ -159,7 +159,9 @@ func (u Updater) begin(tx *store.Tx, c *change, task *model.Task) error {
 		}
 	}
 	if len(c.rolling) > 0 {
-		cl.State, cl.TaskID, cl.ErrorReason = model.ClusterResizing, task.ID, ""
+		if err := u.TakeOver(tx, cl, task, ""); err != nil {
+			return err
+		}
 		cl.Update, cl.PreviousSize = c.running(), nil
 		cl.SetDrain(model.DrainOptions{})
 		if err := u.reprice(tx, cl); err != nil {

@@ -41,11 +41,7 @@ func (s *Service) startCheck(ctx context.Context, clusterID string, check model.
 		if err != nil {
 			return err
 		}
-		if running := cl.UpgradeCheck; running != nil {
-			return tasks.ClusterStateError(cl, model.OpCheckUpgrade, "cluster %s is already being checked for an upgrade", cl.Name).
-				WithAction("wait with 'pleiad task monitor %s'", running.TaskID)
-		}
-		if err := tasks.CheckIdle(tx, cl, model.OpCheckUpgrade); err != nil {
+		if err := tasks.AdmitChange(tx, cl, model.OpCheckUpgrade); err != nil {
 			return err
 		}
 		cl.UpgradeCheck = &check

@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/input/window"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -78,7 +79,7 @@ func (f Follower) Reconcile(ctx context.Context, w *reconcile.Writer, id string)
 	// The failed task tells the cluster's users, and counts as this window's attempt.
 	return windowInterval, w.Update(ctx, func(tx *store.Tx) error {
 		now, err := store.Clusters.Get(tx, id)
-		if err != nil || !isIdle(now) || now.ImageID != cl.ImageID {
+		if err != nil || !operation.IsIdle(now) || now.ImageID != cl.ImageID {
 			return store.IgnoreNotFound(err)
 		}
 		task := s.newCheckTask(id, img)
@@ -116,7 +117,7 @@ func (f Follower) newerImage(cl *model.Cluster) (*model.Image, error) {
 // leaves alone an upgrade that someone has canceled halfway.
 func (f Follower) isDue(cl *model.Cluster, img *model.Image) (bool, error) {
 	since, open := openSince(cl, f.Clock())
-	if !open || !isIdle(cl) || cl.UpgradeCanceled || img.State != model.StateReady {
+	if !open || !operation.IsIdle(cl) || cl.UpgradeCanceled || img.State != model.StateReady {
 		return false, nil
 	}
 	if paused, err := deployment.BackgroundPaused(f.Store); err != nil || paused {

@@ -14,6 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -150,7 +151,7 @@ func (p *pass) advance() (*model.Cluster, error) {
 		case cl.State == model.ClusterRecoverableError || cl.State == model.ClusterFatalError:
 			p.stopWaiting(id)
 			p.leaveOut(p.task, cl, model.Errorf(model.CodeStateError, "it is %s", cl.State).WithAction("%s", tasks.UntilReady(cl)))
-		case !isIdle(cl):
+		case !operation.IsIdle(cl):
 		case p.needsNoUpgrade(cl):
 			p.stopWaiting(id)
 			p.Upgraded++
@@ -231,7 +232,7 @@ func (p *pass) start(clusterID, checkID string) error {
 // refused stops the rollout, unless the cluster has changed since it was chosen.
 func (p *pass) refused(chosen *model.Cluster, refusal *model.Error) error {
 	cl, err := store.Clusters.Get(p.Store, chosen.ID)
-	if err == nil && isIdle(cl) && cl.ImageID == chosen.ImageID {
+	if err == nil && operation.IsIdle(cl) && cl.ImageID == chosen.ImageID {
 		p.failure = about(cl, "has failed", refusal)
 	}
 	return store.IgnoreNotFound(err)

@@ -61,8 +61,3 @@ func refusalOf(err error) *model.Error {
 	}
 	return e
 }
-
-// isIdle reports whether a check and an upgrade can start.
-func isIdle(cl *model.Cluster) bool {
-	return cl.State == model.ClusterReady && cl.TaskID == "" && cl.SideTaskID() == "" && cl.UpgradeCheck == nil
-}

@@ -88,6 +88,12 @@ function Summary({ cluster }: { cluster: Cluster }) {
   const side = (
     <>
       {cluster.endpoint && can("connect", cluster) && <Connect cluster={cluster} />}
+      {cluster.operations && (
+        <Facts
+          title={t.cluster.inProgress}
+          facts={cluster.operations.map((o) => [o.title, t.cluster.operation(o.detail, o.waitsFor)])}
+        />
+      )}
       <SettingFacts kind={kind} values={cluster.settings} />
       <Facts
         facts={[
