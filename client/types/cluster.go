@@ -63,8 +63,10 @@ type Cluster struct {
 	DiskSizeGB int `json:"diskSizeGb,omitempty"`
 	// Size of the data disks of the roles that have one. Default: the size that the type gives each role.
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
-	// Size up to which the data disks grow by themselves.
+	// Size up to which the data disks grow by themselves, whenever one is 80% full.
 	DataDiskLimitGB int `json:"dataDiskLimitGb,omitempty"`
+	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
+	UpgradeWindow string `json:"upgradeWindow,omitempty"`
 	// Values of the settings of the cluster's type.
 	Settings           map[string]string `json:"settings,omitempty"`
 	Logins             []ClusterLogin    `json:"logins,omitempty"`
@@ -97,8 +99,6 @@ type Cluster struct {
 	Operations []ClusterOperation `json:"operations,omitempty"`
 	// Whether a change of version was canceled, so that nodes of the previous image stay.
 	UpgradeCanceled bool `json:"upgradeCanceled,omitempty"`
-	// When the cluster upgrades itself to the image of its type. Omitted if it does not.
-	UpgradeWindow string `json:"upgradeWindow,omitempty"`
 	// Newest image that supersedes the cluster's. Omitted unless that one is outdated.
 	NewerImage *NewerImage `json:"newerImage,omitempty"`
 	// TaskID is the running task, if any.

@@ -28,8 +28,10 @@ type ClusterKind struct {
 	// Names of the settings for which a pool can have its own value.
 	PoolSettings []string `json:"poolSettings,omitempty"`
 	// Names of the settings that a copy of a cluster does not inherit.
-	OwnSettings []string        `json:"ownSettings,omitempty"`
-	Actions     []ClusterAction `json:"actions,omitempty"`
+	OwnSettings []string `json:"ownSettings,omitempty"`
+	// Options that a cluster of this type can have.
+	Options []ClusterOption `json:"options,omitempty"`
+	Actions []ClusterAction `json:"actions,omitempty"`
 	// Roles of the logins for applications. A type without any has no such logins.
 	LoginRoles []LoginRole `json:"loginRoles,omitempty"`
 	// Values: addOns, advancedSettings, autoscaling, backups, certificates, changeLog, converged, hardening, kubeconfig, labels, metrics, podCidr, registryPasswords, serviceCidr, sharedService, workloads.

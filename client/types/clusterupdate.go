@@ -15,11 +15,11 @@ type ClusterUpdateSpec struct {
 	Flavors map[string]string `json:"flavors,omitempty"`
 	// Size of the data disks, which can only grow.
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
-	// Size up to which the data disks grow by themselves. 0 turns that off.
-	DataDiskLimitGB *int `json:"dataDiskLimitGb,omitempty"`
 	// Labels, taints and settings by the name of a pool.
 	Pools map[string]PoolUpdateSpec `json:"pools,omitempty"`
-	// When the cluster upgrades itself to the image of its type, as [DAYS] HH:MM-HH:MM [ZONE]. An empty value turns that off.
+	// Size up to which the data disks grow by themselves, whenever one is 80% full.
+	DataDiskLimitGB *int `json:"dataDiskLimitGb,omitempty"`
+	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow *string `json:"upgradeWindow,omitempty"`
 }
 

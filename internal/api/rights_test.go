@@ -299,6 +299,9 @@ func TestIDsInBodiesAreChecked(t *testing.T) {
 		if name == "StepSpec" { // its ids only choose among the caller's own objects and tasks
 			continue
 		}
+		if name == "ClusterOperation" { // it is only in answers
+			continue
+		}
 		spec := schemas.TypeFromRef("#/components/schemas/" + name)
 		for _, f := range reflect.VisibleFields(spec) {
 			if f.Name == "ID" || !strings.HasSuffix(strings.TrimSuffix(f.Name, "s"), "ID") || slices.Contains(sharedNouns, f.Name) {

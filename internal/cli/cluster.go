@@ -54,14 +54,13 @@ var clusters = resource[types.Cluster, client.Clusters]{
 }
 
 // clusterChoices are the values that only some clusters have.
-var clusterChoices = []column[types.Cluster]{
+var clusterChoices = slices.Concat([]column[types.Cluster]{
 	{"In progress", operationsText},
 	{"Data disks", func(c types.Cluster) string { return gigabytesText(c.DataDiskGB) }},
-	{"Disks grow to", func(c types.Cluster) string { return gigabytesText(c.DataDiskLimitGB) }},
 	{"Settings", func(c types.Cluster) string { return pairsText(c.Settings) }},
-	{"Upgrade window", func(c types.Cluster) string { return c.UpgradeWindow }},
+}, optionColumns(), []column[types.Cluster]{
 	clusterOutdated,
-}
+})
 
 var clusterOutdated = column[types.Cluster]{"Outdated by", func(c types.Cluster) string { return newerText(c.NewerImage) }}
 
@@ -256,9 +255,14 @@ func (s *session) clusterTask(ctx context.Context, task *types.Task, doing, name
 	if !noWait {
 		return clusters.finish(ctx, s, task, name)
 	}
+	return s.leaveRunning(task, doing+" cluster "+cmp.Or(name, task.Entity.ID))
+}
+
+// leaveRunning says how to follow a task.
+func (s *session) leaveRunning(task *types.Task, doing string) error {
 	if s.out.format != formatTable {
 		return s.out.printTask(*task)
 	}
-	s.out.say("%s cluster %s. Follow it with \"pleiad task monitor %s\"", doing, cmp.Or(name, task.Entity.ID), task.ID)
+	s.out.say("%s. Follow it with \"pleiad task monitor %s\"", doing, task.ID)
 	return nil
 }

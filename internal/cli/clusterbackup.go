@@ -57,6 +57,7 @@ func clusterBackupCommand(s *session) *cobra.Command {
 
 func backupCreate(s *session) *cobra.Command {
 	var spec types.ClusterBackupCreateSpec
+	var noWait bool
 	c := clusters.objectCommand(s, "create", "Back up a cluster", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.resolve(ctx, s, args[0])
 		if err != nil {
@@ -66,6 +67,9 @@ func backupCreate(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if noWait {
+			return s.leaveRunning(task, "Backing up cluster "+found.Name)
+		}
 		return clusterBackups.finish(ctx, s, task, spec.Name)
 	})
 	c.Use, c.Example = "create CLUSTER", "  pleiad cluster backup create demo --name before-upgrade"
@@ -74,6 +78,7 @@ the objects, without the contents of volumes. The backup stays until you delete 
 delete the cluster.`
 	c.Flags().StringVarP(&spec.Name, "name", "n", "", "`NAME` of the backup (default: the cluster's name and the time)")
 	c.Flags().BoolVar(&spec.Incremental, "incremental", false, "save only the changes since the last full manual backup, if the type can")
+	noWaitFlag(c, &noWait)
 	return c
 }
 

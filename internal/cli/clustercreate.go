@@ -52,6 +52,7 @@ settings of a type, with their defaults.`,
 		if err := flags.fill(ctx, s, c, &spec); err != nil {
 			return err
 		}
+		setOptions(c, &spec)
 		if flags.dryRun {
 			return previewCluster(ctx, s, api, project.ID, spec, flags.shape.kind)
 		}
@@ -73,6 +74,7 @@ settings of a type, with their defaults.`,
 		f.StringVarP(&spec.Name, "name", "n", "", "`NAME` of the cluster")
 	})
 	addClusterFlags(s, c, &flags, &spec)
+	flagGroup(c, "Options", addOptionFlags)
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
 		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup to start from; without --worker-count, also with its pools")
 		f.String("time", "", restoreTimeHelp+"; --from-backup can then name a cluster")

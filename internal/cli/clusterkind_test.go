@@ -19,6 +19,8 @@ func TestCreateSendsOnlyWhatTheUserChose(t *testing.T) {
 			`,"addOnValues":{"a":{"x":"1.2,b=c"}},"settings":{"slots":"8"},"roleCounts":{"agent":0,"cron":1,"server":5},"dataDiskGb":30`},
 		{"-n cluster create -n a -k BATCH -s 2 --zookeeper1 10.0.0.1 --zookeeper2 10.0.0.2", "",
 			`,"workerCount":2,"extendedProperties":{"zookeeper_ip1":"10.0.0.1","zookeeper_ip2":"10.0.0.2"}`},
+		{"-n cluster create -n a -k batch --data-disk-limit 1TB --upgrade-window 02:00-06:00", "",
+			`,"dataDiskLimitGb":1024,"upgradeWindow":"02:00-06:00"`},
 		{"cluster create", "a\nbatch\n7\n\n9\n", `,"workerCount":7,"settings":{"slots":"9"}`},
 		{"cluster create -k batch", "a\n\ntrue\n", ``},
 	} {

@@ -17,8 +17,6 @@ type updateFlags struct {
 	spec                       types.ClusterUpdateSpec
 	settings, flavors          []string
 	masterFlavor, workerFlavor string
-	diskLimit                  int
-	upgradeWindow              string
 	egress                     egressFlags
 	noWait                     bool
 }
@@ -59,12 +57,11 @@ Certificates, proxies, mirrors, passwords and DNS add to those of the deployment
 	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
 		set.StringArrayVar(&f.settings, "set", nil, "setting of the type as `NAME=VALUE`, or NAME= for its default; may be repeated")
 		set.IntVar(&f.spec.DataDiskGB, "data-disk-size", 0, "new size of the data disks in `GB`")
-		set.IntVar(&f.diskLimit, "data-disk-limit", 0, "size in `GB` up to which the data disks grow by themselves; 0 turns that off")
 		set.StringVarP(&f.spec.VMFlavor, "vm-flavor", "v", "", "`FLAVOR` of all nodes")
 		set.StringVarP(&f.masterFlavor, "master-vm-flavor", "m", "", "`FLAVOR` of the control plane nodes")
 		set.StringVarP(&f.workerFlavor, "worker-vm-flavor", "W", "", "`FLAVOR` of the workers in all pools")
 		set.StringSliceVar(&f.flavors, "flavor", nil, "flavor of one role or pool as `NAME=FLAVOR`; may be repeated")
-		set.StringVar(&f.upgradeWindow, "upgrade-window", "", "weekly `PERIOD` in which the cluster upgrades itself to the image of its type; \"\" turns that off")
+		addOptionFlags(set)
 	})
 	noWaitFlag(c, &f.noWait)
 	f.egress.add(c, "Outbound access")
@@ -91,17 +88,12 @@ func (f *updateFlags) parse(c *cobra.Command, cl *types.Cluster) (err error) {
 		}
 		spec.Flavors[strings.TrimSpace(name)] = strings.TrimSpace(flavor)
 	}
-	if c.Flags().Changed("data-disk-limit") {
-		spec.DataDiskLimitGB = &f.diskLimit
-	}
-	if c.Flags().Changed("upgrade-window") {
-		spec.UpgradeWindow = &f.upgradeWindow
-	}
+	changesOptions := setOptions(c, spec)
 	if c.Flags().Changed("data-disk-size") && spec.DataDiskGB < 1 {
 		return usagef("--data-disk-size must be at least 1 (was %d)", spec.DataDiskGB)
 	}
 	changesOutbound := spec.Egress != (types.EgressUpdate{}) || len(spec.Passwords) > 0
-	if !f.changesNodes() && spec.UpgradeWindow == nil && !changesOutbound {
+	if !f.changesNodes() && !changesOptions && !changesOutbound {
 		return usagef("nothing to change: use at least one flag, such as --set or --trust-bundle")
 	}
 	return nil

@@ -2,9 +2,12 @@ package cli
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/pleiad/pleiad/internal/option"
 )
 
 // flagsOfFields has the fields of the API whose flags have other names. After a flag's name may
@@ -13,7 +16,6 @@ var flagsOfFields = map[string][2]string{
 	"additionalSubnetIds": {"additional-subnets"},
 	"controlPlaneCount":   {"control-plane"},
 	"dataDiskGb":          {"data-disk-size"},
-	"dataDiskLimitGb":     {"data-disk-limit"},
 	"diskSizeGb":          {"disk-size"},
 	"dnsServerAddresses":  {"dns"},
 	"etcdClusterId":       {"etcd-of"},
@@ -39,6 +41,9 @@ func nameFlags(c *cobra.Command, message string) string {
 		flag, renamed := flagsOfFields[field]
 		if !renamed {
 			flag[0] = strings.ToLower(wordStart.ReplaceAllString(field, "-$0"))
+		}
+		if i := slices.IndexFunc(option.All, func(o option.Option) bool { return o.Name == field }); i >= 0 {
+			flag[0] = option.All[i].Flag
 		}
 		if c.Flags().Lookup(flag[0]) == nil {
 			return match

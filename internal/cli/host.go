@@ -100,6 +100,7 @@ func hostCommand(s *session) *cobra.Command {
 }
 
 func hostEvacuate(s *session) *cobra.Command {
+	var noWait bool
 	c := hosts.objectCommand(s, "enter-maintenance", "Evacuate a host", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := hosts.resolve(ctx, s, args[0])
 		if err != nil {
@@ -112,12 +113,16 @@ func hostEvacuate(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if noWait {
+			return s.leaveRunning(task, "Evacuating host "+found.Name)
+		}
 		return s.tasks.finish(ctx, task, found.Name)
 	})
 	c.Long = `Evacuate a host and wait until it is empty. Its cluster nodes are drained and replaced
 on other hosts, one by one. Each VM that belongs to no cluster is shut down, copied to another
 host with its disks, and started there. Other hosts take over its detached disks on shared
 datastores. Other detached disks stay until they are deleted, or attached to a VM.`
+	noWaitFlag(c, &noWait)
 	return c
 }
 

@@ -212,7 +212,7 @@ func TestRefusedUpdateChangesNothing(t *testing.T) {
 		"vm.memory":                        {VMFlavor: "huge", DataDiskGB: 5},
 		"host":                             {VMFlavor: "vast"},
 		"disks cannot shrink":              {DataDiskGB: 3},
-		"dataDiskLimitGb must be at least": {DataDiskGB: 8, DataDiskLimitGB: new(6)},
+		"dataDiskLimitGb must be at least": {DataDiskGB: 8, ClusterOptionChanges: model.ClusterOptionChanges{DataDiskLimitGB: new(6)}},
 	} {
 		_, err := w.update(spec)
 		checkRefusal(t, err, want)
@@ -262,7 +262,7 @@ func TestStuckUpdateCanBeCanceled(t *testing.T) {
 		t.Errorf("got the quota %v, want that of the larger flavor", got)
 	}
 	_, err = w.update(updateSpec{Settings: byName{"cache": "1"}})
-	checkRefusal(t, err, "or cancel that task")
+	checkRefusal(t, err, "or cancel it with 'pleiad task cancel "+task.ID)
 	w.Done(w.s.CancelTask(t.Context(), task.ID))
 	w.checkSettled("cluster-master-vm", 6)
 }
@@ -271,7 +271,7 @@ func TestDisksGrowUpToTheirLimit(t *testing.T) {
 	w := newUpdateWorld(t, 1)
 	w.observed.Store(&[]plan.Observed{{ID: "disks", Output: "/data 80"}, {ID: "duty", Output: "primary\n"}})
 	w.Nodes.ReportAll()
-	w.Done(w.update(updateSpec{DataDiskLimitGB: new(6)}))
+	w.Done(w.update(updateSpec{ClusterOptionChanges: model.ClusterOptionChanges{DataDiskLimitGB: new(6)}}))
 	for _, size := range []int{5, 6} {
 		controltest.Await(w.World, store.Tasks, fmt.Sprint("disks of ", size, " GB"), func() bool {
 			open, err := store.Tasks.Count(w.Store, store.Query{Index: "open", Value: w.id})

@@ -123,7 +123,7 @@ func (f *fleet) setWindow(name string, in time.Duration) {
 	f.T.Helper()
 	from := f.Clock.Now().Add(in).UTC()
 	text := from.Format("15:04-") + from.Add(2*time.Hour).Format("15:04")
-	f.Done(f.s.Clusters.UpdateCluster(f.T.Context(), f.ids[name], model.ClusterUpdateSpec{UpgradeWindow: &text}))
+	f.Done(f.s.Clusters.UpdateCluster(f.T.Context(), f.ids[name], withWindow(text)))
 }
 
 func wantFailure(t *testing.T, task *model.Task, want string) {
@@ -244,7 +244,7 @@ func TestRolloutWaitsForWindows(t *testing.T) {
 
 func TestClustersFollowTheirTypeInTheirWindows(t *testing.T) {
 	f := newFleet(t, "blocked", "closed", "manual", "open")
-	_, err := f.s.Clusters.UpdateCluster(t.Context(), f.ids["open"], model.ClusterUpdateSpec{UpgradeWindow: new("weekends")})
+	_, err := f.s.Clusters.UpdateCluster(t.Context(), f.ids["open"], withWindow("weekends"))
 	_ = controltest.Refused(t, err, model.CodeInvalidEntity)
 	f.budgets.Store("blocked", true)
 	f.setWindow("blocked", -time.Hour)
@@ -294,4 +294,9 @@ func TestSBOM(t *testing.T) {
 		t.Errorf("got %+v and %v, want an image with an SBOM and one format", img, err)
 	}
 	_ = controltest.Refused(t, f.s.Images.ExportSBOM(t.Context(), f.newer, io.Discard), model.CodeNotFound)
+}
+
+func withWindow(text string) (spec model.ClusterUpdateSpec) {
+	spec.UpgradeWindow = &text
+	return spec
 }

@@ -103,6 +103,17 @@ func TestWarmClusterIsClaimed(t *testing.T) {
 	w.AuditHosts()
 }
 
+func TestWarmClusterGetsItsOptions(t *testing.T) {
+	w := newWarmWorld(t, 1)
+	w.awaitFilled(1)
+
+	spec := controltest.ClusterSpec("demo", 1)
+	spec.UpgradeWindow = "02:00-06:00"
+	if cl := w.create(spec, true); cl.UpgradeWindow != spec.UpgradeWindow {
+		t.Errorf("got the window %q, want %q", cl.UpgradeWindow, spec.UpgradeWindow)
+	}
+}
+
 func TestWarmClusterMustFit(t *testing.T) {
 	w := newWarmWorld(t, 1)
 	for name, change := range map[string]func(*model.ClusterCreateSpec){

@@ -18,7 +18,7 @@ func NeverReady(cl *model.Cluster) bool { return Failed(cl) && cl.Endpoint == ""
 
 // followsFromFailure reports whether a cluster's failed task is the best explanation of a condition.
 func followsFromFailure(cl *model.Cluster, c model.Condition) bool {
-	hasOwnAdvice := c.Action != "" || cmp.Or(adviceByType[c.Type].action, actionNodes) != actionNodes
+	hasOwnAdvice := c.Action != "" || cmp.Or(typeOf(c.Type).Action, actionNodes) != actionNodes
 	return c.Status != True && (NeverReady(cl) || Failed(cl) && !hasOwnAdvice)
 }
 
@@ -80,7 +80,7 @@ func oncePerNode(conditions, nodes []Finding) []Finding {
 }
 
 // countsNodes reports whether a type of condition fails whenever one of its nodes is down.
-func countsNodes(conditionType string) bool { return adviceByType[conditionType].action == actionNodes }
+func countsNodes(conditionType string) bool { return typeOf(conditionType).Action == actionNodes }
 
 // mentions reports whether a text has a name as a whole word.
 func mentions(text, name string) bool {

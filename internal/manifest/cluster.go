@@ -73,15 +73,14 @@ type Pool struct {
 type Cluster struct {
 	InProject
 	Template
-	Pools           map[string]Pool       `json:"pools,omitzero" file:"clears" doc:"All further pools of workers, by name."`
-	DataDiskLimitGB *int                  `json:"dataDiskLimitGb,omitzero" file:"clears" input:"gigabytes 0..65536" doc:"Size up to which the data disks grow by themselves."`
-	UpgradeWindow   *string               `json:"upgradeWindow,omitzero" file:"clears" input:"text ..200" doc:"When it upgrades itself to the image of its type, such as Sat 02:00-06:00 UTC."`
-	BackupSchedule  *model.BackupSchedule `json:"backups,omitzero" doc:"Schedule of backups."`
-	Passwords       map[string]Secret     `json:"passwords,omitzero" file:"clears" doc:"All passwords of registries, mirrors and proxies, by USER@HOST."`
-	EtcdCluster     string                `json:"etcdCluster,omitzero" file:"fixed" ref:"Cluster" doc:"Cluster whose etcd nodes it uses."`
-	EndpointIP      string                `json:"endpointIp,omitzero" file:"fixed" doc:"Floating address of its API. Default: any free one."`
-	Cold            bool                  `json:"cold,omitzero" file:"instruction" doc:"Build the cluster even if a warm one fits."`
-	DeleteVolumes   bool                  `json:"deleteVolumes,omitzero" file:"instruction" doc:"Delete its volumes and data disks with it. Default: the project keeps them."`
+	Pools                      map[string]Pool `json:"pools,omitzero" file:"clears" doc:"All further pools of workers, by name."`
+	model.ClusterOptionChanges `file:"clears"`
+	BackupSchedule             *model.BackupSchedule `json:"backups,omitzero" doc:"Schedule of backups."`
+	Passwords                  map[string]Secret     `json:"passwords,omitzero" file:"clears" doc:"All passwords of registries, mirrors and proxies, by USER@HOST."`
+	EtcdCluster                string                `json:"etcdCluster,omitzero" file:"fixed" ref:"Cluster" doc:"Cluster whose etcd nodes it uses."`
+	EndpointIP                 string                `json:"endpointIp,omitzero" file:"fixed" doc:"Floating address of its API. Default: any free one."`
+	Cold                       bool                  `json:"cold,omitzero" file:"instruction" doc:"Build the cluster even if a warm one fits."`
+	DeleteVolumes              bool                  `json:"deleteVolumes,omitzero" file:"instruction" doc:"Delete its volumes and data disks with it. Default: the project keeps them."`
 	Access
 }
 

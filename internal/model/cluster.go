@@ -82,7 +82,7 @@ type Cluster struct {
 	DiskSizeGB  int    `json:"diskSizeGb,omitempty" doc:"Size of each node's root disk. It is 8 if omitted."`
 	DataDiskGB  int    `json:"dataDiskGb,omitempty" doc:"Size of the data disks of the roles that have one. Default: the size that the type gives each role."`
 
-	DataDiskLimitGB int `json:"dataDiskLimitGb,omitempty" doc:"Size up to which the data disks grow by themselves."`
+	ClusterOptions
 
 	Settings map[string]string `json:"settings,omitempty" doc:"Values of the settings of the cluster's type."`
 	Logins   []ClusterLogin    `json:"logins,omitempty"`
@@ -134,7 +134,6 @@ type Cluster struct {
 	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" client:"-" doc:"How long the task waits for the drain of a node before it fails. It is 1800 if omitted."`
 	// UpgradeCanceled keeps nodes of another image from being replaced for that reason.
 	UpgradeCanceled bool                 `json:"upgradeCanceled,omitempty" doc:"Whether a change of version was canceled, so that nodes of the previous image stay."`
-	UpgradeWindow   string               `json:"upgradeWindow,omitempty" doc:"When the cluster upgrades itself to the image of its type. Omitted if it does not." example:"Sat,Sun 02:00-06:00 Europe/Berlin"`
 	UpgradeCheck    *RunningUpgradeCheck `json:"runningUpgradeCheck,omitempty" client:"-"`
 	// NewerImage is computed for each answer.
 	NewerImage *NewerImage `json:"newerImage,omitempty" doc:"Newest image that supersedes the cluster's. Omitted unless that one is outdated."`

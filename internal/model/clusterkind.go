@@ -25,6 +25,7 @@ type ClusterKind struct {
 	Settings     []ClusterSetting `json:"settings,omitempty"`
 	PoolSettings []string         `json:"poolSettings,omitempty" doc:"Names of the settings for which a pool can have its own value."`
 	OwnSettings  []string         `json:"ownSettings,omitempty" doc:"Names of the settings that a copy of a cluster does not inherit."`
+	Options      []ClusterOption  `json:"options,omitempty" doc:"Options that a cluster of this type can have."`
 	Actions      []ClusterAction  `json:"actions,omitempty"`
 	LoginRoles   []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
 	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,serviceCidr,sharedService,workloads"`

@@ -12,15 +12,14 @@ type ClusterUpdateSpec struct {
 	Egress    EgressUpdate      `json:"egress" required:"false"`
 	Passwords map[string]string `json:"passwords,omitempty" maxProperties:"40" doc:"Passwords of registries, mirrors and proxies by USER@HOST. An empty one removes that password. Others stay."`
 
-	Settings        map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Settings of the cluster's type. An empty value means the default."`
-	VMFlavor        string            `json:"vmFlavor,omitempty" maxLength:"255" doc:"Flavor of all nodes. Nodes of another flavor are replaced one at a time."`
-	Flavors         map[string]string `json:"flavors,omitempty" maxProperties:"64" doc:"Flavors by the name of a role or a pool. They take precedence over vmFlavor."`
-	DataDiskGB      int               `json:"dataDiskGb,omitempty" minimum:"1" maximum:"65536" doc:"Size of the data disks, which can only grow."`
-	DataDiskLimitGB *int              `json:"dataDiskLimitGb,omitempty" minimum:"0" maximum:"65536" doc:"Size up to which the data disks grow by themselves. 0 turns that off."`
+	Settings   map[string]string `json:"settings,omitempty" maxProperties:"64" doc:"Settings of the cluster's type. An empty value means the default."`
+	VMFlavor   string            `json:"vmFlavor,omitempty" maxLength:"255" doc:"Flavor of all nodes. Nodes of another flavor are replaced one at a time."`
+	Flavors    map[string]string `json:"flavors,omitempty" maxProperties:"64" doc:"Flavors by the name of a role or a pool. They take precedence over vmFlavor."`
+	DataDiskGB int               `json:"dataDiskGb,omitempty" minimum:"1" maximum:"65536" doc:"Size of the data disks, which can only grow."`
 
 	Pools map[string]PoolUpdateSpec `json:"pools,omitempty" maxProperties:"32" doc:"Labels, taints and settings by the name of a pool."`
 
-	UpgradeWindow *string `json:"upgradeWindow,omitempty" maxLength:"200" doc:"When the cluster upgrades itself to the image of its type, as [DAYS] HH:MM-HH:MM [ZONE]. An empty value turns that off."`
+	ClusterOptionChanges
 }
 
 // RunningUpdate is a change of settings, flavors or pools that has not reached all nodes.

@@ -174,6 +174,8 @@ type ClusterCreateSpec struct {
 
 	// EndpointInRange is set for callers who must not claim addresses outside a shared subnet's range.
 	EndpointInRange bool `json:"-"`
+
+	ClusterOptions
 }
 
 // ClusterChangeVersionOperation replaces the nodes of a cluster with nodes of another image.

@@ -89,8 +89,8 @@ func (l list) obstacle(cl *model.Cluster, o model.ClusterOperation) string {
 		return backup.Title
 	}
 
-	needsTurn := slices.Contains([]string{model.OpRestartNode, model.OpRunAction, model.OpEvacuateNode, model.OpChangeClusterVersion}, o.Operation)
-	if !needsTurn || len(o.Nodes) > 0 {
+	takeTurns := []string{model.OpRestartNode, model.OpRunAction, model.OpEvacuateNode, model.OpChangeClusterVersion}
+	if !slices.Contains(takeTurns, o.Operation) || len(o.Nodes) > 0 {
 		return ""
 	}
 	for _, other := range l {

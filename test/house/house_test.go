@@ -33,7 +33,7 @@ var rooms = [][]string{
 	{"internal/input/yamlfile", "internal/input/folderfile", "internal/input/flagvalue"},
 	{"internal/model", "internal/mask", "internal/version", "internal/server/settings"},
 	{"internal/input/cloudsfile", "internal/input/userdata", "internal/quota", "internal/policy", "internal/throttle"},
-	{"internal/placement", "internal/addon", "internal/setup", "internal/health", "internal/timeline", "internal/logtext", "internal/operation"},
+	{"internal/placement", "internal/addon", "internal/setup", "internal/health", "internal/timeline", "internal/logtext", "internal/operation", "internal/option"},
 	{"internal/webhook", "internal/manifest"},
 	{"internal/plan"},
 	{"internal/kind"},
@@ -104,7 +104,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/operation", "internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind", "internal/docker/spec"}
+var pure = []string{"internal/operation", "internal/option", "internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind", "internal/docker/spec"}
 
 // impure packages lie inside pure rooms, but read files or flags.
 var impure = []string{"internal/manifest/local", "internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}

@@ -72,6 +72,24 @@ func CheckReference(t *testing.T, name, title, body string) {
 	t.Helper()
 	path := "docs/reference/" + name + ".md"
 	want := "# " + title + "\n\n" + generatedMark + "by \"make docs\". -->\n\n" + strings.TrimSpace(body) + "\n"
+	checkPage(t, path, want)
+}
+
+// CheckTable is CheckReference for a page of which only one table is generated: the one with the same header.
+func CheckTable(t *testing.T, path, table string) {
+	t.Helper()
+	header, _, _ := strings.Cut(table, "\n")
+	before, rest, found := strings.Cut(read(t, path), header)
+	if !found {
+		t.Fatalf("%s has no table with the header %s", path, header)
+	}
+
+	_, after, _ := strings.Cut(rest, "\n\n")
+	checkPage(t, path, before+table+"\n"+after)
+}
+
+func checkPage(t *testing.T, path, want string) {
+	t.Helper()
 	if *update {
 		if err := os.WriteFile(filepath.Join(root, path), []byte(want), 0o644); err != nil {
 			t.Fatal(err)

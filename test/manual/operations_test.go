@@ -46,5 +46,5 @@ func TestOperationsReference(t *testing.T) {
 		body += Row(cells...)
 	}
 
-	CheckReference(t, "operations.md", "Operations on a cluster", body)
+	CheckReference(t, "operations", "Operations on a cluster", body)
 }

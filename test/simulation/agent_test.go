@@ -62,7 +62,7 @@ func (w *world) followVMs() {
 	}
 
 	for _, n := range w.nodes {
-		if boot := w.fleet.Host(n.vm.Host).Boot(n.vm.Instance()); boot != n.boot {
+		if boot := w.fleet.Boot(n.vm.Host, n.vm.Instance()); boot != n.boot {
 			n.boot, n.starting, n.booting = boot, true, bootMoves
 			w.events++
 		}

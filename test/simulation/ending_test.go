@@ -18,43 +18,43 @@ import (
 const patience = time.Hour
 
 // finish ends the faults, and applies the rules that hold afterwards.
-func (w *world) finish() {
-	w.heal()
-	w.reopenHosts()
-	w.wait(patience, w.isSettled)
+func finish(w *world) {
+	heal(w)
+	reopenHosts(w)
+	w.wait(patience, isSettled)
 
 	// After a fault, an operator does what the cluster's conditions advise.
 	advice := []string{"cluster resume db", "cluster recover db", "cluster resume db", "cluster recover db --backup newest", "cluster resume db"}
 	for _, command := range advice {
-		if (w.harmed || w.delayed) && !w.isSettled() && w.send("pleiad "+command) == nil {
-			w.wait(patience, w.isSettled)
+		if (w.harmed || w.delayed) && !isSettled(w) && send(w, "pleiad "+command) == nil {
+			w.wait(patience, isSettled)
 		}
 	}
 
-	if !w.isSettled() && w.isBeyondRepair() {
-		_ = w.send("pleiad cluster delete db") // it may be under way
-		w.wait(patience, w.isSettled)
+	if !isSettled(w) && isBeyondRepair(w) {
+		_ = send(w, "pleiad cluster delete db") // it may be under way
+		w.wait(patience, isSettled)
 	}
-	if !w.isSettled() {
-		fail(ruleProgress, "the cluster does not settle:\n%s", w.describe())
+	if !isSettled(w) {
+		fail(ruleProgress, "the cluster does not settle:\n%s", describe(w))
 	}
 
-	w.checkOutcomes()
-	w.audit()
+	checkOutcomes(w)
+	audit(w)
 }
 
 // reopenHosts cancels evacuations that leave too little room, or that wait for a disk which was set aside.
-func (w *world) reopenHosts() {
-	w.wait(10*time.Minute, w.isSettled)
+func reopenHosts(w *world) {
+	w.wait(10*time.Minute, isSettled)
 	for _, name := range hosts {
-		if h := must(store.Hosts.Get(w.store, w.in.ids[name])); h.State != model.HostReady && !w.mustLeave(name) {
-			check(w.send("pleiad host exit-maintenance " + name))
+		if h := must(store.Hosts.Get(w.store, w.in.ids[name])); h.State != model.HostReady && !mustLeave(w, name) {
+			check(send(w, "pleiad host exit-maintenance "+name))
 		}
 	}
 }
 
 // mustLeave reports whether an evacuation has yet to move a node, and has room for it.
-func (w *world) mustLeave(host string) bool {
+func mustLeave(w *world, host string) bool {
 	hasRoom := slices.ContainsFunc(hosts, func(name string) bool {
 		return must(store.Hosts.Get(w.store, w.in.ids[name])).State == model.HostReady
 	})
@@ -62,7 +62,7 @@ func (w *world) mustLeave(host string) bool {
 }
 
 // isBeyondRepair reports whether faults have taken a majority of the voters for good, and there is no backup.
-func (w *world) isBeyondRepair() bool {
+func isBeyondRepair(w *world) bool {
 	lost := 0
 	for _, n := range w.voters {
 		if n.harmed && !w.fleet.Host(n.vm.Host).Has(n.vm.Instance()) && n.volume() == n.vm.ID {
@@ -73,10 +73,10 @@ func (w *world) isBeyondRepair() bool {
 }
 
 // isSettled reports whether no task runs, and the cluster is deleted or has exactly the wanted nodes, which all serve.
-func (w *world) isSettled() bool {
+func isSettled(w *world) bool {
 	cl := w.cluster()
-	if len(w.openTasks()) > 0 || cl == nil {
-		return len(w.openTasks()) == 0
+	if len(openTasks(w)) > 0 || cl == nil {
+		return len(openTasks(w)) == 0
 	}
 
 	isAmiss := func(n *node) bool { return !n.wanted || !n.serves() }
@@ -85,16 +85,16 @@ func (w *world) isSettled() bool {
 }
 
 // checkOutcomes compares the cluster with the last request of each sort.
-func (w *world) checkOutcomes() {
+func checkOutcomes(w *world) {
 	cl := w.cluster()
 	if cl == nil {
 		return
 	}
 
-	if size, ok := w.lastCompleted("pleiad cluster resize db --control-plane"); ok && size != strconv.Itoa(cl.ControlPlane.Count) {
+	if size, ok := lastCompleted(w, "pleiad cluster resize db --control-plane"); ok && size != strconv.Itoa(cl.ControlPlane.Count) {
 		fail(ruleOutcome, "got %d control plane nodes, want %s", cl.ControlPlane.Count, size)
 	}
-	if version, ok := w.lastCompleted("pleiad cluster upgrade db --skip-checks --image-id"); ok && !w.hasChecked() {
+	if version, ok := lastCompleted(w, "pleiad cluster upgrade db --skip-checks --image-id"); ok && !hasChecked(w) {
 		if slices.ContainsFunc(w.existing(), func(n *node) bool { return n.vm.SourceImageID != w.imageID(version) }) {
 			fail(ruleOutcome, "got a node of another image, want %s", version)
 		}
@@ -118,12 +118,12 @@ func hasChanged(t *model.Task) bool {
 }
 
 // hasChecked reports whether a check may have started an upgrade of its own.
-func (w *world) hasChecked() bool {
+func hasChecked(w *world) bool {
 	return slices.ContainsFunc(w.accepted, func(a accepted) bool { return a.task.Operation == model.OpCheckUpgrade })
 }
 
 // lastCompleted returns the argument of the last request with a command, if that has succeeded.
-func (w *world) lastCompleted(command string) (string, bool) {
+func lastCompleted(w *world, command string) (string, bool) {
 	for _, a := range slices.Backward(w.accepted) {
 		if args, ok := strings.CutPrefix(a.line, command); ok {
 			return strings.Fields(args)[0], a.task.State == model.TaskCompleted
@@ -137,7 +137,7 @@ type auditor struct{ testing.TB }
 
 func (auditor) Error(args ...any) { fail(ruleAudit, "%s", fmt.Sprint(args...)) }
 
-func (w *world) audit() {
+func audit(w *world) {
 	w.wait(time.Minute, nil)
 
 	audited := &controltest.World{T: auditor{w.in.T}, Store: w.store}
@@ -148,7 +148,7 @@ func (w *world) audit() {
 }
 
 // describe shows the cluster as Pleiad sees it, and its nodes as they are.
-func (w *world) describe() string {
+func describe(w *world) string {
 	var b strings.Builder
 	if cl := w.cluster(); cl != nil {
 		fmt.Fprintln(&b, cl.State, cl.ErrorReason)
@@ -162,7 +162,7 @@ func (w *world) describe() string {
 	if cl := w.cluster(); cl != nil {
 		fmt.Fprintf(&b, "%+v\n", cl.Disruptions)
 	}
-	for _, t := range w.openTasks() {
+	for _, t := range openTasks(w) {
 		fmt.Fprintln(&b, controltest.Describe(t))
 	}
 	for _, n := range w.existing() {

@@ -64,7 +64,7 @@ func (e explorer) lines(yield func(string) bool) {
 func (e explorer) next() string {
 	switch n := e.r.IntN(100); {
 	case n < 42:
-		return e.w.commandFor(pick(e.r, e.requests), e.r)
+		return commandFor(e.w, pick(e.r, e.requests), e.r)
 	case n < 58:
 		return fmt.Sprint("work ", 1+e.r.IntN(pick(e.r, []int{30, 150, 600})), " ", e.r.IntN(1000))
 	case n < 72:
@@ -83,7 +83,7 @@ func (e explorer) next() string {
 	return pick(e.r, []string{"vanish " + node, "crash-loop " + node, "crash-host " + chooseHost(e.w, e.r), "refuse-starts", "heal"})
 }
 
-func (w *world) commandFor(req request, r *rand.Rand) string {
+func commandFor(w *world, req request, r *rand.Rand) string {
 	line := "pleiad " + req.command
 	if req.choose != nil {
 		line += " " + req.choose(w, r)

@@ -63,16 +63,16 @@ func (w *world) noteDelay(d time.Duration) {
 func (w *world) faultIsRecent() bool { return w.now.Sub(w.lastFault) < noticeWithin }
 
 // vanish deletes a VM behind Pleiad's back. Its data disk stays.
-func (w *world) vanish(n *node) {
+func vanish(w *world, n *node) {
 	w.harm(n)
 	w.fleet.Host(n.vm.Host).Remove(n.vm.Instance())
 	delete(w.data, n.vm.ID)
-	if !w.isStored(w.acknowledged) {
+	if !isStored(w, w.acknowledged) {
 		w.acknowledged, w.destroyed = nil, true
 	}
 }
 
-func (w *world) crashHost(name string) {
+func crashHost(w *world, name string) {
 	w.harm()
 	w.fleet.Host(name).Crash()
 	for _, n := range w.nodes {
@@ -91,7 +91,7 @@ func (w *world) release(names ...string) {
 }
 
 // heal ends all faults that can end.
-func (w *world) heal() {
+func heal(w *world) {
 	w.release()
 	w.refusesStarts, w.dying = false, false
 	for _, name := range hosts {

@@ -61,7 +61,8 @@ type installation struct {
 }
 
 func install(t testing.TB) *installation {
-	in := &installation{World: controltest.New(t, nil), library: new(declared.Library), ids: map[string]string{}, invitations: map[string]string{}}
+	in := &installation{World: controltest.New(t, nil), library: new(declared.Library)}
+	in.ids, in.invitations = map[string]string{}, map[string]string{}
 	s, ctx := in.Start(), t.Context()
 	in.SetUp(s, controltest.Memory(1000), hosts...)
 	for i, name := range hosts {

@@ -104,7 +104,7 @@ func chooseAction(w *world, r *rand.Rand) string {
 
 // chooseTask names a task by its operation, because ids differ between runs.
 func chooseTask(w *world, r *rand.Rand) string {
-	if t := pick(r, w.openTasks()); t != nil {
+	if t := pick(r, openTasks(w)); t != nil {
 		return t.Operation
 	}
 	return "none"
@@ -208,7 +208,7 @@ func returnHost(ctx context.Context, w *world, args []string) (*model.Task, erro
 }
 
 func cancel(ctx context.Context, w *world, args []string) (*model.Task, error) {
-	for _, t := range w.openTasks() {
+	for _, t := range openTasks(w) {
 		if t.Operation == args[0] {
 			return w.CancelTask(ctx, t.ID)
 		}

@@ -43,7 +43,7 @@ type accepted struct {
 	task *model.Task
 }
 
-func (w *world) openTasks() (open []*model.Task) {
+func openTasks(w *world) (open []*model.Task) {
 	for _, a := range w.accepted {
 		if !a.task.State.Finished() {
 			open = append(open, a.task)
@@ -53,13 +53,13 @@ func (w *world) openTasks() (open []*model.Task) {
 }
 
 // discardsData reports whether a user has given up the cluster's present data.
-func (w *world) discardsData() bool {
+func discardsData(w *world) bool {
 	cl := w.cluster()
 	return cl == nil || cl.State == model.ClusterPendingDelete || cl.Restore != nil || cl.Recovery != nil
 }
 
 // isStored reports whether a disk that exists has a write.
-func (w *world) isStored(entry *write) bool {
+func isStored(w *world, entry *write) bool {
 	for id, log := range w.data {
 		if d, err := store.Disks.Get(w.store, id); err == nil && !d.Deleting && log.includes(entry) {
 			return true
@@ -71,20 +71,20 @@ func (w *world) isStored(entry *write) bool {
 }
 
 // checkMove applies the rules that hold after each move.
-func (w *world) checkMove(before quorum) {
-	w.checkTasks()
-	if w.discardsData() {
+func checkMove(w *world, before quorum) {
+	checkTasks(w)
+	if discardsData(w) {
 		return
 	}
 
 	if w.primary != nil && !w.data[w.primary.volume()].includes(w.acknowledged) {
 		fail(ruleData, "%s serves without an acknowledged write", w.primary.name())
 	}
-	if w.primary == nil && !w.isStored(w.acknowledged) {
+	if w.primary == nil && !isStored(w, w.acknowledged) {
 		fail(ruleData, "no disk has the last acknowledged write")
 	}
 
-	w.checkReasons()
+	checkReasons(w)
 
 	after := w.quorum()
 	founding := after.voters > before.voters
@@ -94,7 +94,7 @@ func (w *world) checkMove(before quorum) {
 }
 
 // checkReasons looks for a node that is down although nothing has failed, and for a reason that users do not see.
-func (w *world) checkReasons() {
+func checkReasons(w *world) {
 	cl := w.cluster()
 	for _, n := range w.nodes {
 		isDown := n.proven && !n.deleted && !n.vm.Deleting && !n.works() && !w.harmed && !w.delayed
@@ -115,12 +115,12 @@ func (w *world) checkReasons() {
 }
 
 // checkDrain is called when a node loses its work.
-func (w *world) checkDrain(n *node) {
+func checkDrain(w *world, n *node) {
 	heir := n.successor
 	for heir != nil && !heir.wanted {
 		heir = heir.successor
 	}
-	if heir == nil || n.wanted || n.harmed || !n.proven || !n.serves() || w.discardsData() {
+	if heir == nil || n.wanted || n.harmed || !n.proven || !n.serves() || discardsData(w) {
 		return
 	}
 
@@ -135,7 +135,7 @@ func (w *world) checkDrain(n *node) {
 }
 
 // checkTasks follows the users' tasks. Only a fault, a bad value or another request may make one fail.
-func (w *world) checkTasks() {
+func checkTasks(w *world) {
 	for i, a := range w.accepted {
 		if a.task.State.Finished() {
 			continue
@@ -143,14 +143,14 @@ func (w *world) checkTasks() {
 
 		t := must(store.Tasks.Get(w.store, a.task.ID))
 		w.accepted[i].task = t
-		if t.State == model.TaskError && !w.harmed && !w.delayed && !w.isExcused(a.line, t) {
+		if t.State == model.TaskError && !w.harmed && !w.delayed && !isExcused(w, a.line, t) {
 			fail(ruleTask, "%q has failed without a fault: %s", a.line, controltest.Describe(t))
 		}
 	}
 }
 
-func (w *world) isExcused(line string, t *model.Task) bool {
-	if w.setsBadValue(line) || t.Operation == model.OpCheckUpgrade {
+func isExcused(w *world, line string, t *model.Task) bool {
+	if setsBadValue(w, line) || t.Operation == model.OpCheckUpgrade {
 		return true
 	}
 	return slices.ContainsFunc(t.Steps, func(s model.Step) bool {
@@ -158,6 +158,6 @@ func (w *world) isExcused(line string, t *model.Task) bool {
 	})
 }
 
-func (w *world) setsBadValue(line string) bool {
+func setsBadValue(w *world, line string) bool {
 	return strings.HasSuffix(line, w.profile.setting+"="+w.profile.badValue())
 }

@@ -52,15 +52,15 @@ func (in *installation) run(first string, lines func(*world) iter.Seq[string]) (
 	}()
 
 	r.script, r.trace = script{first}, []string{first}
-	w.create(first, must(strconv.Atoi(words[7])), must(strconv.Atoi(words[9])))
+	create(w, first, must(strconv.Atoi(words[7])), must(strconv.Atoi(words[9])))
 
 	for line := range lines(w) {
 		r.script, r.trace = append(r.script, line), append(r.trace, line)
-		if err := w.play(line); err != nil {
+		if err := play(w, line); err != nil {
 			r.trace[len(r.trace)-1] += " # " + model.AsError(err).Message
 		}
 	}
-	w.finish()
+	finish(w)
 	return r
 }
 
@@ -71,7 +71,7 @@ func asViolation(recovered any) *violation {
 	return &violation{rulePanic, fmt.Sprintf("%v\n%s", recovered, debug.Stack())}
 }
 
-func (w *world) create(line string, voters, workers int) {
+func create(w *world, line string, voters, workers int) {
 	task := must(w.Clusters.CreateCluster(context.Background(), w.in.Project, model.ClusterCreateSpec{
 		Name: clusterName, Type: w.profile.clusterType, ImageID: w.imageID(images[0]), ControlPlaneCount: &voters, WorkerCount: &workers,
 	}))
@@ -79,11 +79,11 @@ func (w *world) create(line string, voters, workers int) {
 }
 
 // play carries out one line. The error is the refusal of a request.
-func (w *world) play(line string) error {
+func play(w *world, line string) error {
 	words := strings.Fields(line)
 	switch words[0] {
 	case "pleiad":
-		return w.send(line)
+		return send(w, line)
 	case "work":
 		w.work(must(strconv.Atoi(words[1])), must(strconv.ParseUint(words[2], 10, 64)))
 	case "rounds":
@@ -97,27 +97,27 @@ func (w *world) play(line string) error {
 	case "release":
 		w.release(words[1:]...)
 	case "heal":
-		w.heal()
+		heal(w)
 	case "restart-server":
 		w.startServer()
 	case "kill-server":
 		w.dying = true
 	default:
-		return w.inject(words[0], words[len(words)-1])
+		return inject(w, words[0], words[len(words)-1])
 	}
 	return nil
 }
 
-func (w *world) inject(fault, name string) error {
+func inject(w *world, fault, name string) error {
 	switch n := w.nodeNamed(name); {
 	case fault == "refuse-starts":
 		w.refusesStarts = true
 	case fault == "crash-host":
-		w.crashHost(name)
+		crashHost(w, name)
 	case n == nil:
 		return errNoSuchObject
 	case fault == "vanish":
-		w.vanish(n)
+		vanish(w, n)
 	case fault == "crash-loop":
 		w.harm(n)
 		n.crashing, n.starting = true, true
@@ -131,7 +131,7 @@ func (w *world) inject(fault, name string) error {
 }
 
 // send makes a request, as one move.
-func (w *world) send(line string) (err error) {
+func send(w *world, line string) (err error) {
 	i := slices.IndexFunc(requests, func(r request) bool { return strings.HasPrefix(line, "pleiad "+r.command) })
 	args := strings.Fields(strings.TrimPrefix(line, "pleiad "+requests[i].command))
 

@@ -162,10 +162,10 @@ func (in *installation) tryPair(t *testing.T, cluster string, first, second requ
 			return func(yield func(string) bool) {
 				random := rand.New(rand.NewPCG(seed, 0))
 				_ = yield("wait 5s") && yield("pleiad cluster backup create db") && yield("wait 5s") &&
-					yield(w.commandFor(first, random)) && yield(fmt.Sprint("rounds ", rounds))
+					yield(commandFor(w, first, random)) && yield(fmt.Sprint("rounds ", rounds))
 
-				running = len(w.openTasks()) > 0
-				_ = running && yield(w.commandFor(second, random))
+				running = len(openTasks(w)) > 0
+				_ = running && yield(commandFor(w, second, random))
 			}
 		})
 		if r.violation != nil {

@@ -133,7 +133,7 @@ func (w *world) elect() {
 
 // write is a client that keeps writing.
 func (w *world) write() {
-	if w.primary != nil && !w.discardsData() {
+	if w.primary != nil && !discardsData(w) {
 		w.acknowledged = w.extend(w.primary, w.data[w.primary.volume()])
 	}
 }

@@ -22,33 +22,33 @@ func verbOf(s plan.Step) string {
 func effectOf(s plan.Step) effect {
 	switch verbOf(s) {
 	case "init":
-		return (*node).found
+		return found
 	case "join", "etcd", "joined":
-		return (*node).join
+		return join
 	case "serve", "api", "dns", "recover", "confirm-settings", "restored", "copy-data":
-		return (*node).awaitService
+		return awaitService
 	case "configure", "tokens", "nodes", "reach", "ready":
-		return (*node).awaitPrimary
+		return awaitPrimary
 	case "drain":
-		return (*node).drain
+		return drain
 	case "demote", "member":
-		return (*node).demote
+		return demote
 	case "remove":
-		return (*node).forget
+		return forget
 	case "leave":
-		return (*node).leave
+		return leave
 	case "settings":
-		return (*node).applySettings
+		return applySettings
 	case "remedy":
-		return (*node).remedy
+		return remedy
 	case "action":
-		return (*node).switchOver
+		return switchOver
 	case "save":
-		return (*node).save
+		return save
 	case "load":
-		return (*node).load
+		return load
 	case "revive":
-		return (*node).revive
+		return revive
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (n *node) output(s plan.Step) string {
 }
 
 // subject returns the node that a leader's step is about.
-func (w *world) subject(s plan.Step) *node {
+func subject(w *world, s plan.Step) *node {
 	for _, n := range slices.Backward(w.nodes) {
 		if slices.Contains(s.Command.Env, "PLEIAD_VM="+n.vm.ID) {
 			return n
@@ -82,14 +82,14 @@ func (w *world) subject(s plan.Step) *node {
 }
 
 // found keeps what the node's disk has. Nodes that found the cluster together elect one of them.
-func (n *node) found(plan.Step) error {
+func found(n *node, _ plan.Step) error {
 	n.w.dropVoters(func(o *node) bool { return o == n || o.deleted || o.vm.PowerOff || !o.installed })
 	n.w.voters = append(n.w.voters, n)
 	n.installed, n.starting = true, true
 	return nil
 }
 
-func (n *node) join(plan.Step) error {
+func join(n *node, _ plan.Step) error {
 	switch {
 	case n.installed:
 	case n.w.primary == nil:
@@ -100,7 +100,7 @@ func (n *node) join(plan.Step) error {
 	return nil
 }
 
-func (n *node) awaitService(plan.Step) error {
+func awaitService(n *node, _ plan.Step) error {
 	if !n.serves() {
 		return errBlocked
 	}
@@ -109,20 +109,20 @@ func (n *node) awaitService(plan.Step) error {
 	return nil
 }
 
-func (n *node) awaitPrimary(plan.Step) error {
+func awaitPrimary(n *node, _ plan.Step) error {
 	if n.w.primary == nil {
 		return errBlocked
 	}
 	return nil
 }
 
-func (n *node) drain(s plan.Step) error {
-	w, subject := n.w, n.w.subject(s)
+func drain(n *node, s plan.Step) error {
+	w, subject := n.w, subject(n.w, s)
 	if w.primary == nil {
 		return errBlocked
 	}
 
-	w.checkDrain(subject)
+	checkDrain(w, subject)
 	if w.primary == subject && n.serves() {
 		w.primary = n
 	}
@@ -130,8 +130,8 @@ func (n *node) drain(s plan.Step) error {
 }
 
 // demote takes a vote without asking whether the others can do without it. That is Pleiad's job.
-func (n *node) demote(s plan.Step) error {
-	subject := n.w.subject(s)
+func demote(n *node, s plan.Step) error {
+	subject := subject(n.w, s)
 	if n.w.primary == nil {
 		return errBlocked
 	}
@@ -141,8 +141,8 @@ func (n *node) demote(s plan.Step) error {
 	return nil
 }
 
-func (n *node) forget(s plan.Step) error {
-	subject := n.w.subject(s)
+func forget(n *node, s plan.Step) error {
+	subject := subject(n.w, s)
 	if n.w.primary == nil && !n.w.profile.keepsVotes {
 		return errBlocked
 	}
@@ -152,13 +152,13 @@ func (n *node) forget(s plan.Step) error {
 	return nil
 }
 
-func (n *node) leave(plan.Step) error {
-	n.w.checkDrain(n)
+func leave(n *node, _ plan.Step) error {
+	checkDrain(n.w, n)
 	n.installed = false
 	return nil
 }
 
-func (n *node) applySettings(s plan.Step) error {
+func applySettings(n *node, s plan.Step) error {
 	if !strings.HasPrefix(s.Title, "Apply") || !n.installed {
 		return nil
 	}
@@ -175,14 +175,14 @@ func (n *node) applySettings(s plan.Step) error {
 }
 
 // remedy restarts the program. In Kubernetes that is the kubelet, whose containers keep running.
-func (n *node) remedy(s plan.Step) error {
+func remedy(n *node, s plan.Step) error {
 	if strings.HasPrefix(s.Title, "Restart") && !n.w.profile.isKubernetes() {
 		n.starting = true
 	}
 	return nil
 }
 
-func (n *node) switchOver(s plan.Step) error {
+func switchOver(n *node, s plan.Step) error {
 	if !n.serves() {
 		return errBlocked
 	}
@@ -195,7 +195,7 @@ func (n *node) switchOver(s plan.Step) error {
 	return nil
 }
 
-func (n *node) save(s plan.Step) error {
+func save(n *node, s plan.Step) error {
 	if !n.serves() {
 		return errBlocked
 	}
@@ -205,10 +205,10 @@ func (n *node) save(s plan.Step) error {
 }
 
 // load replaces the data of a running cluster, or in Kubernetes that of a node that will found a new one.
-func (n *node) load(plan.Step) error {
+func load(n *node, _ plan.Step) error {
 	w, running := n.w, n.w.cluster().Restore
 	switch {
-	case running == nil:
+	case running == nil, slices.Contains(running.Retired, n.vm.ID):
 		return errBlocked
 	case w.profile.isKubernetes():
 		for _, o := range w.nodes {
@@ -224,7 +224,7 @@ func (n *node) load(plan.Step) error {
 	return nil
 }
 
-func (n *node) revive(plan.Step) error {
+func revive(n *node, _ plan.Step) error {
 	w := n.w
 	w.voters, n.copying = []*node{n}, false
 	w.acknowledged = w.extend(n, w.data[n.volume()])

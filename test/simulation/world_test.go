@@ -101,7 +101,7 @@ func (w *world) move(do func()) {
 
 	w.followVMs()
 	w.elect()
-	w.checkMove(before)
+	checkMove(w, before)
 }
 
 // round returns everything that could happen next: one pass of each reconciler on each object, and the work of each node.
@@ -193,9 +193,9 @@ func (w *world) rest() {
 }
 
 // wait lets time pass, until done holds if that is not nil. Its strides grow, so that a year takes few more than an hour.
-func (w *world) wait(limit time.Duration, done func() bool) {
+func (w *world) wait(limit time.Duration, done func(*world) bool) {
 	w.rest()
-	for waited := time.Duration(0); waited < limit && (done == nil || !done()); {
+	for waited := time.Duration(0); waited < limit && (done == nil || !done(w)); {
 		stride := min(limit-waited, max(5*time.Second, waited/3))
 		waited += stride
 		w.now = w.now.Add(stride)

@@ -12,6 +12,7 @@ import (
 type file struct {
 	name, text string
 	start      token.Pos
+	inlined    inlined
 }
 
 func (f file) between(from, to token.Pos) string { return f.text[from-f.start : to-f.start] }
@@ -85,6 +86,8 @@ func (f file) fields(typeName string, all []*ast.Field) (code string, uses []str
 		case tag.Get("hidden") == "true", tag.Get("json") == "-": // no answer has it
 		case tag.Get("client") == "-":
 			end = fmt.Sprintf(passingOn, typeName)
+		case f.inlined[f.code(field.Type)] != "":
+			code += f.inlined[f.code(field.Type)] + "\n"
 		default:
 			code += f.field(field, tag) + "\n"
 			uses = append(uses, identifiers(field.Type)...)

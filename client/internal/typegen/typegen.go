@@ -116,12 +116,15 @@ func declarationsIn(model fs.FS) (all []*declaration, _ error) {
 	if err != nil {
 		return nil, err
 	}
+	trees, shared := map[string]*ast.File{}, inlined{}
 	for name, text := range sources {
-		syntax, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ParseComments|parser.SkipObjectResolution)
-		if err != nil {
+		if trees[name], err = parser.ParseFile(token.NewFileSet(), name, text, parser.ParseComments|parser.SkipObjectResolution); err != nil {
 			return nil, err
 		}
-		f := file{name, text, syntax.FileStart}
+		shared.add(file{name, text, trees[name].FileStart, nil}, trees[name])
+	}
+	for name, syntax := range trees {
+		f := file{name, sources[name], syntax.FileStart, shared}
 		for _, decl := range syntax.Decls {
 			switch decl := decl.(type) {
 			case *ast.FuncDecl:

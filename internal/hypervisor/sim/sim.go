@@ -263,8 +263,9 @@ func (h *Host) Has(id string) bool {
 	return h.vms[id] != nil
 }
 
-// Boot returns a number that changes whenever a VM starts, or 0 if the VM does not run.
-func (h *Host) Boot(id string) int {
+// Boot returns a number that changes whenever a VM starts on a host, or 0 if the VM does not run there.
+func (f *Fleet) Boot(host, id string) int {
+	h := f.Host(host)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if v := h.vms[id]; v != nil && v.power == hypervisor.Running {

@@ -153,10 +153,8 @@ func (c *Cluster) Holders() floating.Group {
 // Observing reports whether members should run their observations. While a cluster is created
 // without a hitch, the steps that it waits for are recent enough, and the CPU is better spent on them.
 func (c *Cluster) Observing() bool {
-	return c.View.Cluster.State != model.ClusterCreating || c.View.Cluster.Restore != nil || c.suspects()
+	return c.View.Cluster.State != model.ClusterCreating || c.View.Cluster.Restore != nil || c.All.Any(isSuspect)
 }
 
-// suspects reports whether a member has been silent for a while.
-func (c *Cluster) suspects() bool {
-	return c.All.Any(func(n *Node) bool { return n.Member && n.Health.Silence() >= nodestate.SuspectAfter })
-}
+// isSuspect reports whether a member has been silent for a while.
+func isSuspect(n *Node) bool { return n.Member && n.Health.Silence() >= nodestate.SuspectAfter }

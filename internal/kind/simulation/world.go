@@ -156,7 +156,8 @@ func (w *World) replace(old *kind.Node, r kind.Replacement) {
 			w.grow(spec.Pool)
 			for _, n := range w.View.Nodes[existing:] {
 				w.predecessors[n.VM] = append(slices.Clone(w.predecessors[predecessor]), predecessor)
-				w.View.Cluster.NoteSuccessor(model.NewDisruption(predecessor, r.Operation, r.Why, w.View.Now), n.VM.Name, spec.DataDisk.SizeGB > 0)
+				departure := model.NewDisruption(predecessor, r.Operation, r.Why, w.View.Now)
+				w.View.Cluster.NoteSuccessor(departure, n.VM.Name, spec.DataDisk.SizeGB > 0)
 			}
 			return
 		}

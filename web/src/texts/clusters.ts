@@ -82,12 +82,6 @@ export const clusterTexts = {
     replacesEffect:
       "Their data disks stay, and their root disks are deleted. A database with one server is down meanwhile.",
     diskHint: "Disks grow while in use, and never shrink",
-    limit: "Limit of automatic growth in GiB",
-    limitHint: "With a limit, the disks grow whenever one is 80% full",
-    limitFact: "Disks grow up to",
-    window: "Upgrade window",
-    windowHint:
-      "When the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin",
   },
   kindAction: {
     node: "Node",

@@ -164,6 +164,9 @@ func chooseSettings(cl *model.Cluster, k model.ClusterKind, spec model.ClusterCr
 	case k.HasDataDisks():
 		cl.DataDiskGB = cmp.Or(spec.DataDiskGB, backup.DataDiskGB)
 	}
+	if err := chooseOptions(cl, k, spec); err != nil {
+		return err
+	}
 	if len(k.Settings) > 0 {
 		cl.Settings = map[string]string{}
 		maps.Copy(cl.Settings, backup.Settings)

@@ -14,6 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/option"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -88,8 +89,9 @@ func withImage(cl *model.Cluster, k kind.Kind, img *model.Image) *model.Cluster 
 	after.Settings = maps.Clone(cl.Settings)
 	maps.DeleteFunc(after.Settings, func(name, _ string) bool { return described.Setting(name) == nil })
 	if !described.HasDataDisks() {
-		after.DataDiskGB, after.DataDiskLimitGB = 0, 0
+		after.DataDiskGB = 0
 	}
+	option.DropUnsuited(described, after)
 
 	defaults := after.Clone() // most defaults are only for new clusters
 	k.Default(defaults)

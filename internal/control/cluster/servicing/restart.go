@@ -58,7 +58,9 @@ func rival(cl *model.Cluster, node *model.VM, now int64) string {
 	if cl.Backup.Holds(node.ID, now) {
 		return "it is taking a backup"
 	}
-	if d := cl.Disruptions.First(func(d model.Disruption) bool { return d.Granted() && d.Pool == node.Pool && d.NodeID != node.ID }); d != nil {
+
+	isOfPeer := func(d model.Disruption) bool { return d.Granted() && d.Pool == node.Pool && d.NodeID != node.ID }
+	if d := cl.Disruptions.First(isOfPeer); d != nil {
 		return d.String()
 	}
 	return ""
@@ -114,7 +116,8 @@ func RestartFollower(c *clusters.Core) sidetask.Follower {
 // restarted returns the node of a cluster's restart, or nil.
 func restarted(v kind.View) *kind.Node {
 	restart := v.Cluster.Restart
-	if i := slices.IndexFunc(v.Nodes, func(n kind.Node) bool { return restart != nil && n.VM.ID == restart.NodeID && !n.VM.Deleting }); i >= 0 {
+	isRestarted := func(n kind.Node) bool { return restart != nil && n.VM.ID == restart.NodeID && !n.VM.Deleting }
+	if i := slices.IndexFunc(v.Nodes, isRestarted); i >= 0 {
 		return &v.Nodes[i]
 	}
 	return nil

@@ -8,9 +8,10 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/input/window"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/option"
 )
 
 // change is what a request makes of a cluster.
@@ -29,23 +30,10 @@ type change struct {
 // newChange applies a request to a copy of a cluster. The kind has yet to validate the result.
 func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateSpec) (c *change, err error) {
 	c = &change{kind: k, before: cl, after: cl.Clone()}
-	return c, cmp.Or(c.setSettings(spec.Settings), c.setPools(spec.Pools), c.setFlavors(spec), c.setDisks(spec), c.setUpgradeWindow(spec.UpgradeWindow))
+	return c, cmp.Or(c.setSettings(spec.Settings), c.setPools(spec.Pools), c.setFlavors(spec), option.Apply(k, c.after, spec.ClusterOptionChanges), c.setDisks(spec))
 }
 
 func (c *change) String() string { return strings.Join(slices.Concat(c.rolling, c.disks), ", ") }
-
-func (c *change) setUpgradeWindow(text *string) error {
-	if text == nil {
-		return nil
-	}
-	if c.after.UpgradeWindow = strings.TrimSpace(*text); c.after.UpgradeWindow == "" {
-		return nil
-	}
-	if _, err := window.Parse(*text); err != nil {
-		return model.Errorf(model.CodeInvalidEntity, "upgradeWindow: %v", err).WithAction("correct it, or leave it empty for no automatic upgrades")
-	}
-	return nil
-}
 
 func (c *change) setSettings(values map[string]string) error {
 	values, err := c.kind.RespellSettings(values)
@@ -143,16 +131,8 @@ func (c *change) setFlavors(spec model.ClusterUpdateSpec) error {
 	return nil
 }
 
-// diskSize returns the size of a cluster's largest data disks.
-func diskSize(k model.ClusterKind, cl *model.Cluster) (sizeGB int) {
-	for _, r := range k.Roles {
-		sizeGB = max(sizeGB, r.DataDiskGB)
-	}
-	return cmp.Or(cl.DataDiskGB, sizeGB)
-}
-
 func (c *change) setDisks(spec model.ClusterUpdateSpec) error {
-	was, limit := diskSize(c.kind, c.before), spec.DataDiskLimitGB
+	was, limit := admission.DiskSize(c.kind, c.before), spec.DataDiskLimitGB
 	size := cmp.Or(spec.DataDiskGB, was)
 	switch {
 	case spec.DataDiskGB == 0 && limit == nil:
@@ -162,15 +142,16 @@ func (c *change) setDisks(spec model.ClusterUpdateSpec) error {
 	case size < was:
 		return model.Errorf(model.CodeInvalidEntity, "dataDiskGb must be at least %d, because disks cannot shrink (was %d)", was, size).
 			WithAction("for smaller disks, create a new cluster from a backup")
-	case limit != nil && *limit != 0 && *limit < size:
-		return model.Errorf(model.CodeInvalidEntity, "dataDiskLimitGb must be at least %d, the size of the disks (was %d)", size, *limit).
-			WithAction("raise it, or set it to 0 to keep the disks from growing")
+	case limit != nil:
+		if err := admission.CheckDiskLimit(*limit, size); err != nil {
+			return err
+		}
 	}
 	if c.grows = spec.DataDiskGB != 0; c.grows {
 		c.after.DataDiskGB, c.disks = size, append(c.disks, fmt.Sprintf("data disks from %d to %d GB", was, size))
 	}
 	if limit != nil {
-		c.after.DataDiskLimitGB, c.disks = *limit, append(c.disks, fmt.Sprintf("limit of the data disks from %d to %d GB", c.before.DataDiskLimitGB, *limit))
+		c.disks = append(c.disks, fmt.Sprintf("limit of the data disks from %d to %d GB", c.before.DataDiskLimitGB, *limit))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/sidetask"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -115,7 +116,7 @@ func (g Grower) nextSize(cl *model.Cluster) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	size := diskSize(kind.Describe(k), cl)
+	size := admission.DiskSize(kind.Describe(k), cl)
 	if size >= cl.DataDiskLimitGB {
 		return 0, nil
 	}

@@ -56,7 +56,7 @@ func fits(r store.Reader, cl, want *model.Cluster) bool {
 		c.Meta, c.ProjectID, c.Warm, c.Reserved, c.ExtendedProperties = model.Meta{}, "", false, nil, nil
 		c.State, c.TaskID, c.ErrorReason, c.Endpoint, c.Conditions, c.MaintenanceTime = "", "", "", "", nil, 0
 		c.DiskSizeGB, c.NotReadyNodes = c.NodeDiskGB(), nil
-		c.Creator = ""
+		c.Creator, c.ClusterOptions, c.Disruptions, c.NodesToEvacuate = "", model.ClusterOptions{}, nil, nil
 		c.ControlPlane.Numbers, c.Service.Numbers = nil, nil
 		for i := range c.Pools {
 			c.Pools[i].Numbers = nil
@@ -192,6 +192,7 @@ func (s *Service) claim(tx *store.Tx, id string, want *model.Cluster) error {
 	properties := maps.Clone(want.ExtendedProperties)
 	maps.Copy(properties, cl.ExtendedProperties)
 	cl.Warm, cl.WarmName, cl.Creator = false, cl.Name, want.Creator
+	cl.ClusterOptions = want.ClusterOptions
 	cl.Name, cl.ProjectID, cl.CreatedTime, cl.ExtendedProperties = want.Name, to.ID, want.CreatedTime, properties
 	if err := datadisks.Transfer(tx, s.Ledger, cl, from, to); err != nil {
 		return err

@@ -33,6 +33,11 @@ type Service struct {
 
 // CreateWarmPool stores a pool and its project. The pool fills in the background.
 func (s *Service) CreateWarmPool(ctx context.Context, spec model.WarmPoolCreateSpec) (*model.Task, error) {
+	if spec.ClusterOptions != (model.ClusterOptions{}) {
+		return nil, model.Errorf(model.CodeInvalidEntity, "the clusters of a warm pool get options, such as upgradeWindow, only when they are claimed").
+			WithAction("omit them here, and pass them to 'pleiad cluster create'")
+	}
+
 	pool := &model.WarmPool{Meta: s.NewMeta(noun, spec.Name), State: model.StateReady, Size: spec.Size, TenantID: spec.TenantID, Template: spec.ClusterCreateSpec}
 	project := &model.Project{Meta: pool.Meta, WarmFor: cmp.Or(pool.TenantID, pool.ID)}
 	project.Kind = "project"

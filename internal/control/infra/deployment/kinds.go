@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/option"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -43,6 +44,7 @@ func (c Types) Describe(cl *model.Cluster) (model.ClusterKind, error) {
 // describe leaves out the backups of a kind if the image is too old for them.
 func describe(k kind.Kind, image *model.NodeImage) model.ClusterKind {
 	d := kind.Describe(k)
+	d.Options = option.Of(d)
 	if r, ok := k.(kind.Restorer); ok && !r.SupportsBackups(image) {
 		d.Features = slices.DeleteFunc(slices.Clone(d.Features), func(f model.KindFeature) bool { return f == model.FeatureBackups })
 	}

@@ -28,6 +28,7 @@ import { useAsync, useTick } from "../../ui/useAsync";
 import { ClusterBackups, supportsBackups } from "../Backups";
 import { clusterActions, deleteClusterAction, resumeAction } from "./actions";
 import { AddOns, addOnsOf } from "./AddOns";
+import { optionFacts } from "./options";
 import { Connect } from "./Connect";
 import { createClusterAction } from "./Create";
 import { poolsOf } from "./groups";
@@ -104,12 +105,11 @@ function Summary({ cluster }: { cluster: Cluster }) {
           [t.tabs.addOns, cluster.addOns?.map((addOn) => addOn.name).join(", ")],
           [t.field.image, linkTo(images, cluster.imageId)],
           [t.image.outdatedBy, linkTo(images, cluster.newerImage?.id)],
-          [t.update.window, cluster.upgradeWindow],
           [t.field.subnet, linkTo(subnets, cluster.subnetId)],
           [t.cluster.podNetwork, cluster.podCidr],
           [t.cluster.serviceNetwork, cluster.serviceCidr],
           [t.cluster.dataDisks, cluster.dataDiskGb ? bytes(cluster.dataDiskGb * GiB) : undefined],
-          [t.update.limitFact, cluster.dataDiskLimitGb ? bytes(cluster.dataDiskLimitGb * GiB) : undefined],
+          ...optionFacts(cluster),
           [t.cluster.serviceOf(service), linkTo(clusters, cluster.etcdClusterId)],
           [t.creator.fact, cluster.creator],
           ...commonFacts(cluster),

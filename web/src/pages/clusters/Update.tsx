@@ -5,10 +5,11 @@ import type { Cluster } from "../../api/store";
 import { flavorOptions, NumberInput } from "../../parts/fields";
 import { t } from "../../text";
 import { FormDialog } from "../../ui/Dialog";
-import { Input, Select, type Values } from "../../ui/Form";
+import { Select, type Values } from "../../ui/Form";
 import { Notice } from "../../ui/Notice";
 import { groupsOf, type Group } from "./groups";
 import { SettingField, SettingsBox } from "./kindFields";
+import { changedOptions, OptionFields } from "./options";
 
 const text = t.update;
 
@@ -21,7 +22,6 @@ const withEffect = (setting: Setting): Setting =>
 export function UpdateCluster({ cluster }: { cluster: Cluster }) {
   const [settings, setSettings] = useState<Record<string, string>>({});
   const [flavors, setFlavors] = useState<Record<string, string>>({});
-  const [upgradeWindow, setUpgradeWindow] = useState<string>();
   const kind = kindOf(cluster);
   const groups = groupsOf(cluster).sort((a, b) => Number(Boolean(a.pool)) - Number(Boolean(b.pool)));
   const flavorOf = (group: Group) => flavors[keyOf(group)] ?? group.nodes.flavor;
@@ -31,17 +31,25 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
     cluster.dataDiskGb ?? Math.max(0, ...(kind?.roles ?? []).map((role) => role.dataDiskGb ?? 0));
 
   function send(values: Values) {
-    const body: Schema["ClusterUpdateSpec"] = { settings, flavors };
-    const [size, limit] = [Number(values("size")), Number(values("limit"))];
+    const body: Schema["ClusterUpdateSpec"] = { settings, flavors, ...changedOptions(cluster, values) };
+    const size = Number(values("size"));
     if (size > diskSize) body.dataDiskGb = size;
-    if (limit !== (cluster.dataDiskLimitGb ?? 0)) body.dataDiskLimitGb = limit;
-    if (upgradeWindow !== undefined) body.upgradeWindow = upgradeWindow;
     return api.PATCH("/v1/clusters/{id}", { ...on(cluster), body });
   }
 
   return (
     <FormDialog title={text.title(cluster.name)} description={text.help} verb={text.action} send={send}>
-      {diskSize > 0 && <DiskFields size={diskSize} limit={cluster.dataDiskLimitGb} />}
+      {diskSize > 0 && (
+        <NumberInput
+          name="size"
+          label={t.createCluster.dataDiskSize}
+          hint={text.diskHint}
+          unit="GB"
+          initial={diskSize}
+          min={diskSize}
+          max={65536}
+        />
+      )}
       <div class="columns">
         {groups.map((group) => (
           <Select
@@ -72,36 +80,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
           />
         ))}
       </SettingsBox>
-      <Input
-        label={text.window}
-        hint={text.windowHint}
-        value={upgradeWindow ?? cluster.upgradeWindow ?? ""}
-        onValue={setUpgradeWindow}
-      />
+      <OptionFields cluster={cluster} />
     </FormDialog>
-  );
-}
-
-function DiskFields({ size, limit }: { size: number; limit?: number }) {
-  const field = { unit: "GB", max: 65536 };
-  return (
-    <div class="columns">
-      <NumberInput
-        {...field}
-        name="size"
-        label={t.createCluster.dataDiskSize}
-        hint={text.diskHint}
-        initial={size}
-        min={size}
-      />
-      <NumberInput
-        {...field}
-        name="limit"
-        label={text.limit}
-        hint={text.limitHint}
-        initial={limit}
-        required={false}
-      />
-    </div>
   );
 }
