@@ -63,7 +63,7 @@ type Cluster struct {
 	DiskSizeGB int `json:"diskSizeGb,omitempty"`
 	// Size of the data disks of the roles that have one. Default: the size that the type gives each role.
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
-	// Size up to which the data disks grow by themselves, whenever one is 80% full.
+	// Size in GB up to which the data disks grow by themselves, whenever one is 80% full.
 	DataDiskLimitGB int `json:"dataDiskLimitGb,omitempty"`
 	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow string `json:"upgradeWindow,omitempty"`

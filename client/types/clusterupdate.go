@@ -17,7 +17,7 @@ type ClusterUpdateSpec struct {
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
 	// Labels, taints and settings by the name of a pool.
 	Pools map[string]PoolUpdateSpec `json:"pools,omitempty"`
-	// Size up to which the data disks grow by themselves, whenever one is 80% full.
+	// Size in GB up to which the data disks grow by themselves, whenever one is 80% full.
 	DataDiskLimitGB *int `json:"dataDiskLimitGb,omitempty"`
 	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow *string `json:"upgradeWindow,omitempty"`

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -15,7 +16,8 @@ import (
 func addOptionFlags(set *pflag.FlagSet) {
 	for _, o := range option.All {
 		sentence := strings.ToLower(o.Description[:1]) + strings.TrimSuffix(o.Description[1:], ".")
-		usage := "`" + o.Placeholder + "`: " + sentence + "; " + o.Off() + " turns that off"
+		word := regexp.MustCompile(`(?i)\b` + o.Placeholder + `\b`)
+		usage := word.ReplaceAllString(sentence, "`"+o.Placeholder+"`") + "; " + o.Off() + " turns that off"
 		if o.IsNumber() {
 			set.Int(o.Flag, 0, usage)
 		} else {

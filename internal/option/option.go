@@ -5,7 +5,7 @@
 //   - json: its name in the API and in documents.
 //   - input: its input.Rule. syntax, if any, names a further check in this package.
 //   - needs: "dataDisks" if only types with data disks have it.
-//   - flag: the name of its flag, and the word for its value.
+//   - flag: the name of its flag, and the word of its doc that stands for its value.
 //   - title and doc: its label, and a sentence about it.
 //
 // The package is pure.

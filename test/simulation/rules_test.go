@@ -99,7 +99,7 @@ func checkReasons(w *world) {
 	for _, n := range w.nodes {
 		isDown := n.proven && !n.deleted && !n.vm.Deleting && !n.works() && !w.harmed && !w.delayed
 		if isDown && cl.Disruptions.Departure(n.vm.ID) == nil && cl.Disruptions.Interruption(n.vm.ID) == nil {
-			fail(ruleReason, "%s is down without a reason", n.name())
+			fail(ruleReason, "%s is down without a reason:\n%s", n.name(), describe(w))
 		}
 	}
 

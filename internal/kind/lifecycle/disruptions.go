@@ -97,10 +97,9 @@ func hasFinished(v *kind.View, d model.Disruption, n *Node) bool {
 		case told == nil:
 		case !n.hasTried(*told):
 			return false
-		case !n.Did(id):
-			return true
-		case id == StepRemedy: // no step waits for its effect, so the node's next check must show it
-			age := time.Duration(v.Now-n.Node.Report.Result(id).Ended) * time.Millisecond
+		case !n.Did(id), id == StepRemedy: // no step waits for its effect, so the node's next check must show it
+			r := n.Node.Report.Result(id)
+			age := time.Duration(v.Now-max(r.Started, r.Ended)) * time.Millisecond
 			return age > ObserveEvery*time.Second || !d.InTime(v.Now)
 		}
 	}
