@@ -66,7 +66,7 @@ func restartDuringEvacuation(t *testing.T, d database) {
 	d.underWrites(t, func() {
 		evacuation := get[model.Task](t, d.b, "host", "enter-maintenance", host, "--no-wait")
 		d.awaitLeaving(t, alone.Name)
-		checkOutput(t, d.b, "evacuation", "cluster", "list")
+		checkOutput(t, d.b, "evacuation", "cluster", "list", "-o", "table")
 
 		restart := get[model.Task](t, d.b, "node", "restart", standby.Name, "--no-wait")
 		eventually(t, "the restart waits", time.Minute, func() (bool, string) {
@@ -89,7 +89,7 @@ printf '#!/bin/sh\nwhile [ ! -e /tmp/go-on ]; do sleep 1; done\nexec %s.real "$@
 	backup := get[model.Task](t, d.b, "cluster", "backup", "create", d.name, "--no-wait")
 	replacement := get[model.Task](t, d.b, "node", "replace", server.Name, "--no-wait")
 	eventually(t, "the replacement waits", 5*time.Minute, func() (bool, string) {
-		out := d.b.run(t, time.Minute, "task", "show", replacement.ID)
+		out := d.b.run(t, time.Minute, "task", "show", replacement.ID, "-o", "table")
 		return strings.Contains(out, "waits for the backup"), out
 	})
 
