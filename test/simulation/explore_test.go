@@ -55,7 +55,18 @@ func (e explorer) lines(yield func(string) bool) {
 	}
 
 	for range 10 + e.r.IntN(30) {
-		if e.w.cluster() == nil || !yield(e.next()) {
+		if e.w.cluster() == nil {
+			return
+		}
+
+		line := e.next()
+		if !yield(line) {
+			return
+		}
+
+		// People often correct a command at once.
+		i := slices.IndexFunc(e.requests, func(r request) bool { return strings.HasPrefix(line, "pleiad "+r.command) })
+		if i >= 0 && e.r.IntN(5) == 0 && !yield(commandFor(e.w, e.requests[i], e.r)) {
 			return
 		}
 	}

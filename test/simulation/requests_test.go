@@ -68,7 +68,11 @@ func (w *world) nodeNamed(name string) *node {
 	return nil
 }
 
+// chooseNode prefers the primary, which has the most to lose.
 func chooseNode(w *world, r *rand.Rand) string {
+	if w.primary != nil && r.IntN(3) == 0 {
+		return w.primary.name()
+	}
 	if n := pick(r, w.existing()); n != nil {
 		return n.name()
 	}
@@ -84,7 +88,7 @@ func chooseHost(w *world, r *rand.Rand) string {
 
 func chooseSize(w *world, r *rand.Rand) string {
 	size := pick(r, []string{"1", "1", "3", "3", "5"})
-	if size != "5" && r.IntN(3) == 0 {
+	if size != "5" && r.IntN(2) == 0 {
 		return size + " --node " + chooseNode(w, r)
 	}
 	return size
