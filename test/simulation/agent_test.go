@@ -124,7 +124,7 @@ func (n *node) work() {
 }
 
 func (n *node) startAgent() {
-	if n.w.held["boot"] || n.deleted {
+	if n.w.held["boot"] || n.w.held["reboot"] && n.registered || n.deleted {
 		return
 	}
 

@@ -17,7 +17,7 @@ func (in *installation) explore(seed uint64) result {
 	first := creation(p, pick(r, []int{1, 1, 1, 3, 3, 3, 5}), pick(r, []int{0, 0, 1, 2}))
 
 	return in.run(first, func(w *world) iter.Seq[string] {
-		e := explorer{w: w, r: r, injects: r.IntN(3) == 0, holds: []string{pick(r, holds), pick(r, []string{"boot", "start", "drain", "leave"})}}
+		e := explorer{w: w, r: r, injects: r.IntN(3) == 0, holds: []string{pick(r, holds), pick(r, []string{"boot", "reboot", "start", "drain", "leave"})}}
 		for len(e.requests) < 2 {
 			e.requests = slices.DeleteFunc(slices.Clone(requests), e.leavesOut)
 		}

@@ -17,8 +17,8 @@ const (
 	harmlessDelay = 40 * time.Second
 )
 
-// holds are the points at which nodes can be held: their boot, the start of their program, and the verbs of steps.
-var holds = []string{"boot", "start", "join", "drain", "demote", "leave", "remove", "settings", "save", "load", "action"}
+// holds are the points at which nodes can be held: any boot, a later boot, the start of their program, and the verbs of steps.
+var holds = []string{"boot", "reboot", "start", "join", "drain", "demote", "leave", "remove", "settings", "save", "load", "action"}
 
 // faults is what a script has done to the cluster.
 type faults struct {
