@@ -65,7 +65,7 @@ func mustLeave(w *world, host string) bool {
 func isBeyondRepair(w *world) bool {
 	lost := 0
 	for _, n := range w.voters {
-		if n.harmed && !w.fleet.Host(n.vm.Host).Has(n.vm.Instance()) && n.volume() == n.vm.ID {
+		if n.harmed && n.hasVanished() && n.volume() == n.vm.ID {
 			lost++
 		}
 	}

@@ -87,7 +87,7 @@ func (e explorer) next() string {
 	case n < 91:
 		return "release " + pick(e.r, e.holds)
 	case n < 94 || !e.injects:
-		return pick(e.r, []string{"restart-server", "kill-server"})
+		return pick(e.r, []string{"restart-server", "kill-server", "upgrade-server"})
 	}
 
 	node := chooseNode(e.w, e.r)

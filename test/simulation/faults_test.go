@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
 )
 
 const (
@@ -29,6 +30,8 @@ type faults struct {
 	// harmed is set once something has broken, and delayed once something has taken long enough to fail.
 	harmed, delayed bool
 	lastFault       time.Time
+	// upgraded is set once the reasons of disruptions have been lost.
+	upgraded bool
 }
 
 func (w *world) onHostCall(_ context.Context, call sim.Call, moment sim.Moment) error {
@@ -80,6 +83,22 @@ func crashHost(w *world, name string) {
 			w.harm(n)
 		}
 	}
+}
+
+// upgradeServer starts a server on what v0.6.0 would have stored.
+func upgradeServer(w *world) {
+	must(w.store.Update(context.Background(), "", func(tx *store.Tx) error {
+		cl, err := store.Clusters.Get(tx, w.clusterID)
+		if err != nil {
+			return store.IgnoreNotFound(err)
+		}
+
+		cl.Disruptions, cl.NodesToEvacuate = nil, nil
+		return store.Clusters.Put(tx, cl)
+	}))
+
+	w.upgraded, w.lastFault = true, w.now
+	w.startServer()
 }
 
 // release ends the named holds, or else all.

@@ -66,7 +66,7 @@ func isStored(w *world, entry *write) bool {
 		}
 	}
 	return entry == nil || slices.ContainsFunc(w.nodes, func(n *node) bool {
-		return w.data[n.vm.ID].includes(entry) && w.fleet.Host(n.vm.Host).Has(n.vm.Instance())
+		return w.data[n.vm.ID].includes(entry) && !n.hasVanished()
 	})
 }
 
@@ -97,8 +97,12 @@ func checkMove(w *world, before quorum) {
 func checkReasons(w *world) {
 	cl := w.cluster()
 	for _, n := range w.nodes {
-		isDown := n.proven && !n.deleted && !n.vm.Deleting && !n.works() && !w.harmed && !w.delayed
-		if isDown && cl.Disruptions.Departure(n.vm.ID) == nil && cl.Disruptions.Interruption(n.vm.ID) == nil {
+		departure := cl.Disruptions.Departure(n.vm.ID)
+		n.released = n.released || departure.Granted() && departure.Successor == ""
+
+		isDown := n.proven && !n.deleted && !n.vm.Deleting && !n.works()
+		isExplained := departure != nil || cl.Disruptions.Interruption(n.vm.ID) != nil || n.released
+		if isDown && !isExplained && !w.harmed && !w.delayed && !w.upgraded {
 			fail(ruleReason, "%s is down without a reason:\n%s", n.name(), describe(w))
 		}
 	}
@@ -120,7 +124,7 @@ func checkDrain(w *world, n *node) {
 	for heir != nil && !heir.wanted {
 		heir = heir.successor
 	}
-	if heir == nil || n.wanted || n.harmed || !n.proven || !n.serves() || discardsData(w) {
+	if heir == nil || n.wanted || n.released || n.harmed || !n.proven || !n.serves() || discardsData(w) {
 		return
 	}
 

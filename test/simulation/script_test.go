@@ -100,6 +100,8 @@ func play(w *world, line string) error {
 		heal(w)
 	case "restart-server":
 		w.startServer()
+	case "upgrade-server":
+		upgradeServer(w)
 	case "kill-server":
 		w.dying = true
 	default:

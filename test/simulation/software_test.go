@@ -58,9 +58,13 @@ type program struct {
 	crashing, misconfigured bool
 	// harmed is set once a fault has hit the node, and proven once a step has found that it serves.
 	harmed, proven bool
+	// released is set once a resize has let the node go. It may still leave if that resize is canceled.
+	released bool
 }
 
 func (n *node) isControl() bool { return n.vm.Pool == "" }
+
+func (n *node) hasVanished() bool { return !n.w.fleet.Host(n.vm.Host).Has(n.vm.Instance()) }
 
 // volume returns the key of the node's data.
 func (n *node) volume() string {

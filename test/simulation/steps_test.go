@@ -83,7 +83,7 @@ func subject(w *world, s plan.Step) *node {
 
 // found keeps what the node's disk has. Nodes that found the cluster together elect one of them.
 func found(n *node, _ plan.Step) error {
-	n.w.dropVoters(func(o *node) bool { return o == n || o.deleted || o.vm.PowerOff || !o.installed })
+	n.w.dropVoters(func(o *node) bool { return o == n || o.deleted || o.vm.PowerOff || o.hasVanished() || !o.installed })
 	n.w.voters = append(n.w.voters, n)
 	n.installed, n.starting = true, true
 	return nil
