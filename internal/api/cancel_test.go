@@ -6,7 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/danielgtaylor/huma/v2"
+
 	"github.com/pleiad/pleiad/internal/model"
+	operations "github.com/pleiad/pleiad/internal/operation"
 )
 
 // taskEntities has the objects of the society's tasks, whose ids are their operations.
@@ -60,6 +63,24 @@ func TestDrainOptionsInQueries(t *testing.T) {
 			if status, text := s.send("admin", request+"?drainTimeoutSeconds="+bad, ""); status != http.StatusBadRequest || !strings.Contains(text, "drainTimeoutSeconds") {
 				t.Errorf("%s with %s: got %d %s, want a refusal that names the parameter", request, bad, status, text)
 			}
+		}
+	}
+}
+
+// The rule of its route decides who may cancel an operation.
+func TestOperationsNameRoutes(t *testing.T) {
+	var routes []string
+	for path, item := range newFixture(t).api.huma.OpenAPI().Paths {
+		for _, op := range []*huma.Operation{item.Post, item.Patch, item.Delete} {
+			if op != nil {
+				routes = append(routes, op.Method+" "+path)
+			}
+		}
+	}
+
+	for _, op := range operations.All {
+		if op.Route != "" && !slices.Contains(routes, op.Route) {
+			t.Errorf("the %s has the route %s, which does not exist", op.Title, op.Route)
 		}
 	}
 }

@@ -49,7 +49,7 @@ var All = []Operation{
 		Cancel: "discard the backup"},
 	{Name: model.OpRestore, Title: "restore", Class: Restore, Route: "POST /v1/clusters/{id}/restore",
 		Lasts: "the restore has begun to replace the control plane", Instead: "wait until it ends, or restore another backup"},
-	{Name: model.OpRecover, Title: "recovery", Class: Restore, Route: "POST /v1/clusters/{id}/recover",
+	{Name: model.OpRecover, Title: "recovery", Class: Restore, Route: "POST /v1/clusters/{id}/recovery",
 		Lasts: "the recovery has given up the cluster's former nodes"},
 	{Name: model.OpResumeCluster, Title: "resumption", Class: Resume, Route: "POST /v1/clusters/{id}/resume",
 		Cancel: "stop the work that it resumed"},
