@@ -255,11 +255,11 @@ func (s *session) clusterTask(ctx context.Context, task *types.Task, doing, name
 	if !noWait {
 		return clusters.finish(ctx, s, task, name)
 	}
-	return s.leaveRunning(task, doing+" cluster "+cmp.Or(name, task.Entity.ID))
+	return leaveRunning(s, task, doing+" cluster "+cmp.Or(name, task.Entity.ID))
 }
 
 // leaveRunning says how to follow a task.
-func (s *session) leaveRunning(task *types.Task, doing string) error {
+func leaveRunning(s *session, task *types.Task, doing string) error {
 	if s.out.format != formatTable {
 		return s.out.printTask(*task)
 	}

@@ -68,7 +68,7 @@ func backupCreate(s *session) *cobra.Command {
 			return err
 		}
 		if noWait {
-			return s.leaveRunning(task, "Backing up cluster "+found.Name)
+			return leaveRunning(s, task, "Backing up cluster "+found.Name)
 		}
 		return clusterBackups.finish(ctx, s, task, spec.Name)
 	})

@@ -114,7 +114,7 @@ func hostEvacuate(s *session) *cobra.Command {
 			return err
 		}
 		if noWait {
-			return s.leaveRunning(task, "Evacuating host "+found.Name)
+			return leaveRunning(s, task, "Evacuating host "+found.Name)
 		}
 		return s.tasks.finish(ctx, task, found.Name)
 	})

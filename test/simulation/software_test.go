@@ -159,6 +159,9 @@ func (n *node) see(observation string) string {
 		if !w.profile.isKubernetes() && !n.serves() {
 			return "unready"
 		}
+		if !n.isControl() && !n.works() {
+			return "stopped kubelet"
+		}
 	case "api":
 		if !n.serves() {
 			return "fails"

@@ -118,7 +118,8 @@ func declarationsIn(model fs.FS) (all []*declaration, _ error) {
 	}
 	trees, shared := map[string]*ast.File{}, inlined{}
 	for name, text := range sources {
-		if trees[name], err = parser.ParseFile(token.NewFileSet(), name, text, parser.ParseComments|parser.SkipObjectResolution); err != nil {
+		const mode = parser.ParseComments | parser.SkipObjectResolution
+		if trees[name], err = parser.ParseFile(token.NewFileSet(), name, text, mode); err != nil {
 			return nil, err
 		}
 		shared.add(file{name, text, trees[name].FileStart, nil}, trees[name])

@@ -30,7 +30,13 @@ type change struct {
 // newChange applies a request to a copy of a cluster. The kind has yet to validate the result.
 func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateSpec) (c *change, err error) {
 	c = &change{kind: k, before: cl, after: cl.Clone()}
-	return c, cmp.Or(c.setSettings(spec.Settings), c.setPools(spec.Pools), c.setFlavors(spec), option.Apply(k, c.after, spec.ClusterOptionChanges), c.setDisks(spec))
+	return c, cmp.Or(
+		c.setSettings(spec.Settings),
+		c.setPools(spec.Pools),
+		c.setFlavors(spec),
+		option.Apply(k, c.after, spec.ClusterOptionChanges),
+		c.setDisks(spec),
+	)
 }
 
 func (c *change) String() string { return strings.Join(slices.Concat(c.rolling, c.disks), ", ") }
