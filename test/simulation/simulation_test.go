@@ -19,7 +19,7 @@ import (
 )
 
 // fixedSeeds is how many seeds CI runs, from 1.
-const fixedSeeds = 100
+const fixedSeeds = 150
 
 // TestScripts replays each failure of the past.
 func TestScripts(t *testing.T) {

@@ -83,10 +83,14 @@ func isBack(v *kind.View, d model.Disruption, n *Node) bool {
 		return n == nil
 	case d.TaskID != "" && d.TaskID == v.Cluster.SideTaskID():
 		return false
-	case d.Agent != "" && d.InTime(v.Now) && (n.Node.Report.Agent == d.Agent || !HasCheckedItself(*n.Node)):
+	case d.Agent != "" && d.InTime(v.Now) && !hasRestarted(d, n):
 		return false
 	}
 	return hasFinished(v, d, n) && n.alive() && !n.Unhealthy()
+}
+
+func hasRestarted(d model.Disruption, n *Node) bool {
+	return n.Node.Report.Agent != d.Agent && HasCheckedItself(*n.Node) && n.Symptoms.Cause == ""
 }
 
 // hasFinished reports whether a node has done the steps of an interruption, or is stuck at one that fails.
