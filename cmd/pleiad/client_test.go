@@ -17,7 +17,7 @@ var clientPackages = []string{
 	"internal/kind", "internal/kubeconfig", "internal/server/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
 	"internal/quota", "internal/retry", "internal/retry/failover", "internal/version", "nodeimage/archive",
 	"internal/input/cloudsfile", "internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata", "internal/input/userfile",
-	"internal/manifest", "internal/manifest/local", "internal/mask",
+	"internal/manifest", "internal/manifest/local", "internal/mask", "internal/operation", "internal/option", "internal/input/window",
 	// for "kind init" and "kind check"
 	"internal/kind/declared", "internal/kind/diskspace", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
 	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/shellcode", "internal/kind/simulation", "internal/input/yamlfile", "kinds",

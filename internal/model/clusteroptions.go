@@ -5,7 +5,7 @@ package model
 // value turns the option off. Package option describes the tags.
 type clusterOptions[Number, Text any] struct {
 	DataDiskLimitGB Number `json:"dataDiskLimitGb,omitempty" input:"gigabytes 0..65536" needs:"dataDisks" flag:"data-disk-limit GB" title:"Disks grow to" doc:"Size in GB up to which the data disks grow by themselves, whenever one is 80% full."`
-	UpgradeWindow   Text   `json:"upgradeWindow,omitempty" input:"text ..200" syntax:"window" flag:"upgrade-window PERIOD" title:"Upgrade window" doc:"Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin."`
+	UpgradeWindow   Text   `json:"upgradeWindow,omitempty" input:"text ..200" maxLength:"200" syntax:"window" flag:"upgrade-window PERIOD" title:"Upgrade window" doc:"Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin."`
 }
 
 // ClusterOptions are the values of a cluster's options.

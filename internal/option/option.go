@@ -3,7 +3,7 @@
 // A field there has these tags:
 //
 //   - json: its name in the API and in documents.
-//   - input: its input.Rule. syntax, if any, names a further check in this package.
+//   - input: its input.Rule. syntax, if any, names a further check in this package. A text also has the API's maxLength.
 //   - needs: "dataDisks" if only types with data disks have it.
 //   - flag: the name of its flag, and the word of its doc that stands for its value.
 //   - title and doc: its label, and a sentence about it.

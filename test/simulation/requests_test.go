@@ -24,7 +24,7 @@ var errNoSuchObject = model.Errorf(model.CodeInvalidEntity, "the script names so
 
 var requests = []request{
 	{model.OpResizeCluster, "cluster resize db --control-plane", chooseSize, resizeControlPlane},
-	{model.OpResizeCluster, "cluster resize db --workers", among("0", "1", "2"), resizeWorkers},
+	{model.OpResizeCluster, "cluster resize db", among("0", "1", "2"), resizeWorkers},
 	{model.OpChangeClusterVersion, "cluster upgrade db --skip-checks --image-id", among(images...), upgrade},
 	{model.OpUpdateCluster, "cluster update db --set", chooseSetting, updateSetting},
 	{model.OpUpdateCluster, "cluster update db --vm-flavor", among(flavors...), updateFlavor},
@@ -33,7 +33,7 @@ var requests = []request{
 	{model.OpRestartNode, "node restart", chooseRestart, restartNode},
 	{model.OpRunAction, "cluster run db", chooseAction, runAction},
 	{model.OpCreateBackup, "cluster backup create db", nil, backUp},
-	{model.OpRestore, "cluster backup restore db", nil, restore},
+	{model.OpRestore, "cluster backup restore newest", nil, restore},
 	{model.OpRecover, "cluster recover db", among("", "", "--backup newest"), recoverCluster},
 	{model.OpResumeCluster, "cluster resume db", nil, resume},
 	{model.OpCheckUpgrade, "cluster upgrade db --image-id", among(images...), checkUpgrade},

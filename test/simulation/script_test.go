@@ -20,7 +20,7 @@ type script []string
 func (s script) String() string { return strings.Join(s, "\n") }
 
 func creation(p profile, voters, workers int) string {
-	return fmt.Sprintf("pleiad cluster create db --type %s --control-plane %d --workers %d", p.name, voters, workers)
+	return fmt.Sprintf("pleiad cluster create --name db --type %s --control-plane %d --worker-count %d", p.name, voters, workers)
 }
 
 // result is the end of a run.
@@ -44,7 +44,7 @@ func (in *installation) replay(s script) result {
 func (in *installation) run(first string, lines func(*world) iter.Seq[string]) (r result) {
 	words := strings.Fields(first)
 	dir := must(os.MkdirTemp("", "simulation"))
-	w := newWorld(in, profiles[slices.IndexFunc(profiles, func(p profile) bool { return p.name == words[5] })], dir)
+	w := newWorld(in, profiles[slices.IndexFunc(profiles, func(p profile) bool { return p.name == words[6] })], dir)
 	defer func() {
 		r.violation, r.moves = asViolation(recover()), w.moves
 		w.close()
@@ -52,7 +52,7 @@ func (in *installation) run(first string, lines func(*world) iter.Seq[string]) (
 	}()
 
 	r.script, r.trace = script{first}, []string{first}
-	create(w, first, must(strconv.Atoi(words[7])), must(strconv.Atoi(words[9])))
+	create(w, first, must(strconv.Atoi(words[8])), must(strconv.Atoi(words[10])))
 
 	for line := range lines(w) {
 		r.script, r.trace = append(r.script, line), append(r.trace, line)
