@@ -159,7 +159,7 @@ func (n *node) see(observation string) string {
 		if !w.profile.isKubernetes() && !n.serves() {
 			return "unready"
 		}
-		if !n.isControl() && !n.works() {
+		if !n.isControl() && n.installed && !n.works() {
 			return "stopped kubelet"
 		}
 	case "api":
@@ -193,6 +193,11 @@ func (w *world) downNodes() (names []string) {
 	for _, n := range w.nodes {
 		if !n.deleted && n.installed && (n.boot == 0 || n.crashing) {
 			names = append(names, n.name())
+		}
+
+		hasLostItsNode := w.profile.isKubernetes() && !n.isControl() && n.proven && !n.installed
+		if n.wanted && hasLostItsNode {
+			names = append(names, n.name()+" missing")
 		}
 	}
 	return names

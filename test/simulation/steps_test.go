@@ -179,6 +179,9 @@ func remedy(n *node, s plan.Step) error {
 	if strings.HasPrefix(s.Title, "Restart") && !n.w.profile.isKubernetes() {
 		n.starting = true
 	}
+	if strings.HasPrefix(s.Title, "Register") && !n.isControl() {
+		n.installed = true
+	}
 	return nil
 }
 
