@@ -134,7 +134,7 @@ export default [
       await fill(dialog, {
         "Max memory": "4096",
         "Data disk": "12",
-        Limit: "1 TB",
+        "Disks grow to": "1 TB",
         "Flavor: Broker": "cluster-other-vm",
       });
       assert.equal(await dialog.getByLabel("Durable").count(), 0, "the dialog offers a fixed setting");
@@ -146,6 +146,7 @@ export default [
       await button(dialog, "Change").click();
       await see(card(page, "Settings"), "1000");
       await see(card(page, "Details"), "12 GiB");
+      await see(card(page, "Details"), "1024 GB");
       await seeGone(rows(card(page, "Nodes")).filter({ hasText: "mail-broker-0" }));
       await seeState(page, "Ready");
 
