@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/option"
 )
 
 // VersionOf returns a digest of what users can change in a stored object, or "" if there is no such thing.
@@ -64,11 +63,17 @@ func changeable(object any) []any {
 
 func changeableInCluster(c *model.Cluster) []any {
 	values := []any{c.ID, c.ImageID, c.Hardened, c.Settings, c.DataDiskGB, c.DataDiskLimitGB, c.Egress, c.BackupSchedule, c.Logins, c.RoleBindings}
-	for _, o := range option.All { // only those that are set, so that a new option changes no cluster's version
-		if text := o.Text(c); text != "" {
-			values = append(values, o.Name, text)
-		}
+	if c.UpgradeWindow != "" {
+		values = append(values, c.UpgradeWindow)
 	}
+
+	// All other options count only if they are set, so that a new option changes no cluster's version.
+	others := c.ClusterOptions
+	others.DataDiskLimitGB, others.UpgradeWindow = 0, ""
+	if others != (model.ClusterOptions{}) {
+		values = append(values, others)
+	}
+
 	if len(c.PasswordsFor) > 0 {
 		values = append(values, c.PasswordsFor)
 	}

@@ -22,3 +22,11 @@ func TestEachOptionChangesTheVersion(t *testing.T) {
 		}
 	}
 }
+
+// A client may have read the version before the server was upgraded.
+func TestOptionsOfEarlierReleasesKeepTheVersion(t *testing.T) {
+	cl := model.Cluster{ClusterOptions: model.ClusterOptions{DataDiskLimitGB: 50, UpgradeWindow: "02:00-06:00"}}
+	if got, want := VersionOf(&cl), "10afa32b203efb4327a3"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
