@@ -16,7 +16,7 @@ import (
 )
 
 // adoptedReason is the reason of a replacement that Complete has found.
-const adoptedReason = "it has given its quota to that node"
+const adoptedReason = "an earlier operation has asked for it"
 
 // Store records the disruptions of a decision, before any node gets its plan. was is the stored cluster behind the
 // view. Store reports false if the decision is stale. The change that has made it so wakes the cluster again.
