@@ -46,7 +46,12 @@ func (b Backups) Restore(ctx context.Context, clusterID, id string) (*types.Task
 
 // RestoreTo is like Restore, and then replays the cluster's changes up to a time, or "latest".
 func (b Backups) RestoreTo(ctx context.Context, clusterID, id, time string) (*types.Task, error) {
-	return b.c.create(ctx, at("clusters", clusterID, "restore"), types.ClusterRestoreOperation{BackupID: id, Time: time})
+	return b.RestoreWith(ctx, clusterID, types.ClusterRestoreOperation{BackupID: id, Time: time})
+}
+
+// RestoreWith is like Restore, with all options.
+func (b Backups) RestoreWith(ctx context.Context, clusterID string, op types.ClusterRestoreOperation) (*types.Task, error) {
+	return b.c.create(ctx, at("clusters", clusterID, "restore"), op)
 }
 
 // Download streams the content of a backup, which the caller must close. Only ctx limits the call.

@@ -329,6 +329,14 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { return c.CheckSetupLink(ctx, "token") },
 		func() error { _, err := c.NewSetupLink(ctx); return err },
 		func() error { _, err := c.SetupStatus(ctx, "KUBERNETES"); return err },
+		func() error { _, err := c.VMs.Protect(ctx, id, true); return err },
+		func() error { _, err := c.Disks.Protect(ctx, id, true); return err },
+		func() error { _, err := c.Backups.Protect(ctx, id, true); return err },
+		func() error { _, err := c.Projects.SetDefaultProtection(ctx, id, true); return err },
+		func() error {
+			_, err := c.Preview(ctx, func(c *Client) (*types.Task, error) { return c.Disks.Delete(ctx, id) })
+			return err
+		},
 		func() error { _, err := c.Tasks.List(ctx); return err },
 		func() error { _, err := c.Tasks.Get(ctx, id); return err },
 		func() error { _, err := c.Tasks.Cancel(ctx, id); return err },

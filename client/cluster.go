@@ -70,7 +70,12 @@ func (k Clusters) TriggerMaintenance(ctx context.Context, id string) (*types.Tas
 
 // DeleteWithVolumes deletes a cluster, its volumes and their snapshots. Delete keeps them.
 func (k Clusters) DeleteWithVolumes(ctx context.Context, id string) (*types.Task, error) {
-	return k.c.remove(ctx, at("clusters", id)+"?volumes=delete")
+	return k.DeleteWith(ctx, id, types.ClusterDeleteOptions{Volumes: true})
+}
+
+// DeleteWith is like Delete, with options.
+func (k Clusters) DeleteWith(ctx context.Context, id string, o types.ClusterDeleteOptions) (*types.Task, error) {
+	return k.c.remove(ctx, at("clusters", id)+o.Query())
 }
 
 // RunAction starts an action of a cluster's type.

@@ -46,6 +46,8 @@ type Client struct {
 	*connection
 	// preconditions are headers for each change.
 	preconditions map[string]string
+	// previewed is set in a client that records a change instead of sending it.
+	previewed *types.ChangeRequest
 }
 
 // connection is what a Client shares with those that are derived from it.

@@ -24,7 +24,7 @@ func (c *Client) WithIdempotencyKey(key string) *Client {
 }
 
 func (c *Client) with(header, value string) *Client {
-	derived := &Client{connection: c.connection, preconditions: map[string]string{}}
+	derived := &Client{connection: c.connection, preconditions: map[string]string{}, previewed: c.previewed}
 	maps.Copy(derived.preconditions, c.preconditions)
 	derived.preconditions[header] = value
 	derived.newNouns()

@@ -24,6 +24,9 @@ type session struct {
 // open sends a request, and repeats it with a new token if the old one has expired. The caller
 // closes the response's body.
 func (c *Client) open(ctx context.Context, r request) (*http.Response, error) {
+	if c.previewed != nil && r.method != http.MethodGet && r.path != loginPath {
+		return nil, record(r, c.previewed)
+	}
 	if c.session.refreshToken == "" || r.path == loginPath {
 		return c.failOver(ctx, r)
 	}

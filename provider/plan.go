@@ -27,7 +27,7 @@ type planning struct {
 func (r objectResource) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
 	p := planning{objectResource: r, state: attributesOf(req.State.Raw), resp: resp}
 	if req.Plan.Raw.IsNull() {
-		p.previewDestruction(ctx)
+		report(&resp.Diagnostics, "Cannot destroy the "+r.kind.Noun(), p.previewDestruction(ctx))
 		return
 	}
 

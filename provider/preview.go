@@ -15,6 +15,12 @@ func (n noun) hasData() bool {
 	return n.kind == manifest.KindCluster || n.kind == manifest.KindVM || n.kind == manifest.KindDisk
 }
 
+// mayLoseData also holds for what backups need.
+func (n noun) mayLoseData() bool {
+	others := []manifest.Kind{manifest.KindImage, manifest.KindHost, manifest.KindFlavor, manifest.KindZone}
+	return n.hasData() || slices.Contains(others, n.kind)
+}
+
 // preview shows the server's own plan in warnings, which is the only free text that Terraform's plans have.
 func (p planning) preview(ctx context.Context, key manifest.Key) error {
 	steps, err := p.steps(ctx, key)
@@ -23,8 +29,13 @@ func (p planning) preview(ctx context.Context, key manifest.Key) error {
 	}
 
 	if p.replaces() {
+		removal, err := p.removal(ctx)
+		if err != nil {
+			return err
+		}
+
 		creation := slices.IndexFunc(steps, func(s api.PlanStep) bool { return s.Effect == api.EffectCreate })
-		steps = append(p.removal(ctx), steps[max(creation, 0):]...)
+		steps = append(removal, steps[max(creation, 0):]...)
 	} else if p.renames(p.state, p.plan) {
 		steps = append(steps, api.PlanStep{Summary: "rename the subnet (in place)"})
 	}
@@ -72,29 +83,40 @@ func (p planning) steps(ctx context.Context, key manifest.Key) ([]api.PlanStep, 
 }
 
 // removal describes a deletion from the state, whose values carry it out. It is empty if the server would refuse
-// that now, because other resources of the plan may be destroyed first.
-func (p planning) removal(ctx context.Context) []api.PlanStep {
+// that now, because other resources of the plan may be destroyed first. Only protection is an error.
+func (p planning) removal(ctx context.Context) ([]api.PlanStep, error) {
 	c, err := p.soundPlan(ctx, p.state, api.ModeDelete)
-	if err != nil || !p.isOwn(c, p.state) {
-		return nil
+	if c != nil && slices.ContainsFunc(c.Plan.Problems, isProtection) {
+		return nil, fmt.Errorf("%w\n\nIn Terraform, apply deletion_protection = false by itself first", err)
 	}
-	return c.Steps
+
+	if err == nil && p.isOwn(c, p.state) {
+		return c.Steps, nil
+	}
+	return nil, nil
 }
 
-// previewDestruction says whether a cluster's volumes go with it, which the configuration no longer decides.
-func (p planning) previewDestruction(ctx context.Context) {
-	if p.kind != manifest.KindCluster || p.client == nil {
-		return
+func isProtection(r api.Remark) bool { return r.Cause.Code == api.CodeDeletionProtected }
+
+// previewDestruction says what goes with an object, which the configuration no longer decides. Protection must fail the plan,
+// because an apply would first destroy what depends on the object, such as the logins of a database.
+func (p planning) previewDestruction(ctx context.Context) error {
+	if p.client == nil || !p.mayLoseData() {
+		return nil
 	}
-	if steps := p.removal(ctx); len(steps) > 0 {
+
+	steps, err := p.removal(ctx)
+	if slices.ContainsFunc(steps, func(s api.PlanStep) bool { return s.Effect == api.EffectDataLoss || len(s.Losses)+len(s.Notes) > 0 }) {
 		p.show(steps)
 	}
+	return err
 }
 
 func (p planning) show(steps []api.PlanStep) {
-	lines := make([]string, len(steps))
-	for i, step := range steps {
-		lines[i] = notation.Step(step)
+	var lines []string
+	for _, step := range steps {
+		lines = append(lines, notation.Step(step))
+		lines = append(lines, notation.Losses(step.Losses, step.Notes)...)
 	}
 
 	key, _ := p.key(p.state) // it has been applied

@@ -67,6 +67,8 @@ type Cluster struct {
 	DataDiskLimitGB int `json:"dataDiskLimitGb,omitempty"`
 	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow string `json:"upgradeWindow,omitempty"`
+	// Refuse to delete the cluster.
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Values of the settings of the cluster's type.
 	Settings           map[string]string `json:"settings,omitempty"`
 	Logins             []ClusterLogin    `json:"logins,omitempty"`

@@ -12,6 +12,8 @@ type ClusterAction struct {
 	Duty string `json:"duty,omitempty"`
 	// Whether the user must name the node. Otherwise Pleiad can choose one.
 	NeedsNode bool `json:"needsNode,omitempty"`
+	// Data that the action destroys, if any.
+	Destroys string `json:"destroys,omitempty"`
 }
 
 // ClusterActionSpec asks for a ClusterAction.

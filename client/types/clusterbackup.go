@@ -44,6 +44,11 @@ type ClusterBackup struct {
 	RoleCounts map[string]int `json:"roleCounts,omitempty"`
 	// Size of its data disks, unless they had the size that the type gives each role.
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
+	// Set if it is the last backup before its cluster was deleted or restored. It counts as scheduled.
+	// Values: deletion, restore.
+	Precedes string `json:"precedes,omitempty"`
+	// Refuse to delete the backup.
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Extension for the name of its file, if the type states one.
 	Format string `json:"format,omitempty"`
 	// Set if the file is in S3-compatible storage, and not on the servers.
@@ -87,6 +92,8 @@ type ClusterBackupCreateSpec struct {
 	Name string `json:"name,omitempty"`
 	// Save only the changes since the last full backup. If there is no suitable one, the backup is full.
 	Incremental bool `json:"incremental,omitempty"`
+	// Refuse to delete the backup.
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 }
 
 // ClusterRestoreOperation returns a cluster to the state in one of its backups.
@@ -94,6 +101,8 @@ type ClusterRestoreOperation struct {
 	BackupID string `json:"backupId"`
 	// Replay the change log after the backup up to this time, or to its end with "latest".
 	Time string `json:"time,omitempty"`
+	// Do not back up the cluster's present state first.
+	SkipLastBackup bool `json:"skipLastBackup,omitempty"`
 }
 
 // BackupSchedule says when a cluster is backed up. The zero value is the default schedule.

@@ -8,7 +8,7 @@ type ClusterOption struct {
 	Name        string `json:"name"`
 	Title       string `json:"title"`
 	Description string `json:"description"`
-	// Values: integer, string.
+	// Values: integer, string, boolean.
 	Type string `json:"type"`
 	Unit string `json:"unit,omitempty"`
 	// Largest number, or length of the longest text.

@@ -21,6 +21,8 @@ type ClusterUpdateSpec struct {
 	DataDiskLimitGB *int `json:"dataDiskLimitGb,omitempty"`
 	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow *string `json:"upgradeWindow,omitempty"`
+	// Refuse to delete the cluster.
+	DeletionProtection *bool `json:"deletionProtection,omitempty"`
 }
 
 // SettingChange says how a running cluster takes a new value of a setting.

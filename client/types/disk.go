@@ -46,6 +46,8 @@ type Disk struct {
 	FormerOwners []string `json:"formerOwners,omitempty"`
 	// GrowingFromGB is the previous capacity, until the host has enlarged the disk.
 	GrowingFromGB int `json:"growingFromGb,omitempty"`
+	// Refuse to delete the disk.
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Deleting is set when the disk must be deleted.
 	Deleting   bool        `json:"deleting,omitempty"`
 	Error      *Error      `json:"error,omitempty"`
@@ -79,6 +81,8 @@ type DiskCreateSpec struct {
 	Tags       []string `json:"tags,omitempty"`
 	// Place the disk on the host of this vm, or on this datastore, host or availabilityZone.
 	Affinities []LocalitySpec `json:"affinities,omitempty"`
+	// Refuse to delete the disk.
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 }
 
 // DiskResizeOperation enlarges a persistent disk.

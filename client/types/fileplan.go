@@ -119,6 +119,10 @@ type PlanStep struct {
 	Nodes int `json:"nodes,omitempty"`
 	// Those that the step removes.
 	Differences []Difference `json:"differences,omitempty"`
+	// What the step destroys. Only a plan has it.
+	Losses []Loss `json:"losses,omitempty"`
+	// Sentences on what stays, and on the age of the last backup.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // Effect is what the users of an object notice of a step.

@@ -65,6 +65,8 @@ type Project struct {
 	// The tenant's groups are inherited.
 	SecurityGroups []SecurityGroup `json:"securityGroups,omitempty"`
 	RoleBindings   []RoleBinding   `json:"roleBindings,omitempty"`
+	// Whether new clusters, VMs and disks get deletion protection.
+	DefaultDeletionProtection bool `json:"defaultDeletionProtection,omitempty"`
 	// Limits and usage of the project's resource ticket, by key.
 	Quota *Quota `json:"quota,omitempty"`
 

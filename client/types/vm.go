@@ -51,6 +51,8 @@ type VM struct {
 	Solo bool `json:"solo,omitempty"`
 	// Image of the container that the VM runs.
 	ContainerImage string `json:"containerImage,omitempty"`
+	// Refuse to delete the VM.
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	// Id of the VM on its host, once it has moved.
@@ -160,6 +162,8 @@ type VMCreateSpec struct {
 	AntiAffinities []LocalitySpec `json:"antiAffinities,omitempty"`
 	// User data for cloud-init in the image, as text or as gzip in base64, or public SSH keys. Not returned.
 	UserData string `json:"userData,omitempty"`
+	// Refuse to delete the VM.
+	DeletionProtection bool `json:"deletionProtection,omitempty"`
 }
 
 // AttachedDiskCreateSpec is a disk that is created and deleted with its VM.

@@ -18,13 +18,16 @@ type Buckets interface {
 	SaveStore(ctx context.Context) (*model.Task, error)
 }
 
-func backupRoutes(s *server) {
+func bucketRoutes(s *server) {
 	const path = " /v1/system/backup-storage"
 	storage := s.Buckets
 	read(s, operation("getBackupStorage", "GET"+path, systemTag, "Show where backups go"), storage.BackupStorage)
 	create(s, operation("setBackupStorage", "PUT"+path, systemTag, "Send new backups to S3-compatible storage"), storage.SetBackupStorage)
 	trigger(s, operation("unsetBackupStorage", "DELETE"+path, systemTag, "Keep new backups on the servers"), storage.UnsetBackupStorage)
 	trigger(s, whilePaused(operation("saveStore", "POST"+path+"/save", systemTag, "Back up the store to the bucket now")), storage.SaveStore)
+}
+
+func backupRoutes(s *server) {
 	backupRoute(s, operation("getBackup", "GET /v1/system/backup", systemTag, "Download a backup"))
 	read(s, operation("getSealKeys", "GET /v1/system/seal-keys", systemTag, "List the keys that encrypt the store"),
 		func(ctx context.Context) (model.SealKeys, error) {

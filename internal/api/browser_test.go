@@ -22,6 +22,7 @@ import (
 
 // withoutTask has the status of the routes that follow neither the convention for reads nor that for tasks.
 var withoutTask = map[string]int{
+	"POST /v1/previews":                        http.StatusOK,
 	"POST /v1/setup/check":                     http.StatusOK,
 	"POST /v1/files/plans":                     http.StatusOK,
 	"POST /v1/files/steps":                     http.StatusOK,

@@ -12,6 +12,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/wire"
+	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -54,7 +55,9 @@ func clusterBackupRoutes(s *server) {
 	list(s, n.op("listBackups", "GET /v1/backups", "List the backups of clusters, including those of deleted projects"), n, "clusterDeleted", "tenantId", "clusterId", "name")
 	listIn(s, n.op("listProjectBackups", "GET /v1/projects/{id}/backups", "List the backups of a project's clusters, including deleted clusters"), projects, "projectId", n, "name")
 	listIn(s, n.op("listClusterBackups", "GET /v1/clusters/{id}/backups", "List the backups of a cluster"), clusters, "clusterId", n, "name")
-	change(s, n.op("createClusterBackup", "POST /v1/clusters/{id}/backups", "Back up a cluster"), clusters, service.CreateBackup)
+	change(s, n.op("createClusterBackup", "POST /v1/clusters/{id}/backups", "Back up a cluster"), clusters,
+		ifEnforced(s, func(spec model.ClusterBackupCreateSpec) bool { return spec.DeletionProtection }, service.CreateBackup))
+	protectionRoute(s, n, "ClusterBackup", policy.Delete, s.Protection.ProtectBackup)
 	change(s, n.op("setBackupSchedule", "PUT /v1/clusters/{id}/backup_schedule", "Set when a cluster is backed up"), clusters, service.SetBackupSchedule)
 	change(s, n.op("restoreCluster", "POST /v1/clusters/{id}/restore", "Return a cluster to the state in one of its backups"), clusters, service.RestoreCluster)
 	get(s, n.op("getClusterBackup", "GET /v1/backups/{id}", "Show a backup of a cluster"), n)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -22,8 +23,7 @@ type Clusters interface {
 	ChangeClusterVersion(ctx context.Context, id string, op model.ClusterChangeVersionOperation) (*model.Task, error)
 	ResumeClusterWith(ctx context.Context, id string, drain model.DrainOptions) (*model.Task, error)
 	TriggerMaintenance(ctx context.Context, clusterID string) (*model.Task, error)
-	DeleteCluster(ctx context.Context, id string) (*model.Task, error)
-	DeleteClusterAndVolumes(ctx context.Context, id string) (*model.Task, error)
+	Delete(ctx context.Context, id string, o model.ClusterDeleteOptions) (*model.Task, error)
 	IssueCredential(ctx context.Context, clusterID string, user model.ClusterUser) (model.ClusterCredential, error)
 }
 
@@ -69,16 +69,12 @@ func clusterRoutes(s *server) {
 	n := clusters
 	listIn(s, n.op("listClusters", "GET /v1/projects/{id}/clusters", "List the clusters of a project"), projects, "projectId", n, "name")
 	change(s, n.op("createCluster", "POST /v1/projects/{id}/clusters", "Create a cluster"), projects,
-		func(ctx context.Context, id string, spec model.ClusterCreateSpec) (*model.Task, error) {
-			spec.EndpointInRange = !rightsOf(ctx).onSystem(policy.Change)
-			mayDefineSubnet := rightsOf(ctx).onSystem(policy.Change) && rightsOf(ctx).onSystem(policy.Create)
-			if mayDefineSubnet && s.Photon != nil {
-				return s.Photon.CreateCluster(ctx, id, spec)
-			}
-			return s.Clusters.CreateCluster(ctx, id, spec)
-		})
+		protectingNew(s, func(spec *model.ClusterCreateSpec) *bool { return &spec.DeletionProtection }, createCluster(s)))
 	get(s, n.op("getCluster", "GET /v1/clusters/{id}", "Show a cluster"), n)
-	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change the settings, flavors, pools, data disks, upgrade window or outbound access of a cluster (omitted fields keep their value)"), n, s.Clusters.UpdateCluster)
+	change(s, n.op("updateCluster", "PATCH /v1/clusters/{id}", "Change the settings, flavors, pools, data disks, options or outbound access of a cluster (omitted fields keep their value)"), n,
+		ifEnforced(s, func(spec model.ClusterUpdateSpec) bool {
+			return spec.DeletionProtection != nil && *spec.DeletionProtection
+		}, s.Clusters.UpdateCluster))
 	change(s, n.op("resizeCluster", "POST /v1/clusters/{id}/resize", "Change the number of nodes of one role of a cluster"), n, s.Clusters.ResizeCluster)
 	change(s, n.op("changeClusterVersion", "POST /v1/clusters/{id}/change_version", "Replace the nodes of a cluster one by one with nodes of another image"), n, s.Clusters.ChangeClusterVersion)
 	checkUpgradeRoute(s)
@@ -96,6 +92,17 @@ func clusterRoutes(s *server) {
 	clusterActionRoutes(s)
 	clusterLoginRoutes(s)
 	clusterNodeRoutes(s)
+}
+
+func createCluster(s *server) func(context.Context, string, model.ClusterCreateSpec) (*model.Task, error) {
+	return func(ctx context.Context, id string, spec model.ClusterCreateSpec) (*model.Task, error) {
+		spec.EndpointInRange = !rightsOf(ctx).onSystem(policy.Change)
+		mayDefineSubnet := rightsOf(ctx).onSystem(policy.Change) && rightsOf(ctx).onSystem(policy.Create)
+		if mayDefineSubnet && s.Photon != nil {
+			return s.Photon.CreateCluster(ctx, id, spec)
+		}
+		return s.Clusters.CreateCluster(ctx, id, spec)
+	}
 }
 
 // DrainQuery is model.DrainOptions for routes without a body. Huma reads only exported types.
@@ -124,19 +131,31 @@ func deleteClusterRoute(s *server) {
 	type input struct {
 		ID      string `path:"id"`
 		Volumes string `query:"volumes" enum:"keep,delete" default:"keep" doc:"Whether the project keeps the cluster's volumes and their snapshots."`
+
+		SkipLastBackup bool `query:"skipLastBackup" doc:"Do not back up the cluster first."`
 	}
 	o := clusters.op("deleteCluster", "DELETE /v1/clusters/{id}", "Delete a cluster in any state")
 	o.DefaultStatus = http.StatusCreated
 	huma.Register(s.huma, o, func(ctx context.Context, in *input) (*answer[model.Task], error) {
-		switch {
-		case !validID(in.ID):
+		if !validID(in.ID) {
 			return answerTask(ctx, s)(nil, clusters.missing(in.ID))
-		case in.Volumes == "delete":
-			noteOf(ctx).entry.Detail = "with its volumes"
-			return answerTask(ctx, s)(s.Clusters.DeleteClusterAndVolumes(ctx, in.ID))
 		}
-		return answerTask(ctx, s)(s.Clusters.DeleteCluster(ctx, in.ID))
+
+		options := model.ClusterDeleteOptions{Volumes: in.Volumes == "delete", SkipLastBackup: in.SkipLastBackup}
+		noteOf(ctx).entry.Detail = deletionDetail(options)
+		return answerTask(ctx, s)(s.Clusters.Delete(ctx, in.ID, options))
 	})
+}
+
+func deletionDetail(o model.ClusterDeleteOptions) string {
+	var parts []string
+	if o.Volumes {
+		parts = append(parts, "with its volumes")
+	}
+	if o.SkipLastBackup {
+		parts = append(parts, "without a last backup")
+	}
+	return strings.Join(parts, ", ")
 }
 
 func credentialRoutes(s *server) {

@@ -35,7 +35,9 @@ var disks = &noun[model.Disk]{
 
 func diskRoutes(s *server) {
 	listIn(s, disks.op("listDisks", "GET /v1/projects/{id}/disks", "List the persistent disks of a project"), projects, "projectId", disks, "name")
-	change(s, disks.op("createDisk", "POST /v1/projects/{id}/disks", "Create a persistent disk"), projects, s.Disks.CreateDisk)
+	change(s, disks.op("createDisk", "POST /v1/projects/{id}/disks", "Create a persistent disk"), projects,
+		protectingNew(s, func(spec *model.DiskCreateSpec) *bool { return &spec.DeletionProtection }, s.Disks.CreateDisk))
+	protectionRoute(s, disks, "Disk", policy.Grant, s.Protection.ProtectDisk)
 	get(s, disks.op("getDisk", "GET /v1/disks/{id}", "Show a persistent disk"), disks)
 	change(s, disks.op("resizeDisk", "POST /v1/disks/{id}/resize", "Enlarge a persistent disk"), disks, s.Disks.ResizeDisk)
 	change(s, disks.op("copyDisk", "POST /v1/disks/{id}/copy", "Create a clone or a snapshot of a persistent disk"), disks, guardVolumes(s, s.Disks.CopyDisk))

@@ -57,7 +57,7 @@ func fileRoutes(s *server) {
 		return answered(ctx, s, plan, err)
 	})
 
-	o = withBody(operation("applyStep", "POST /v1/files/steps", tag, "Start the next step of a planned change"))
+	o = withBody(operation("applyStep", stepsRoute, tag, "Start the next step of a planned change"))
 	huma.Register(s.huma, o, func(ctx context.Context, in *withSpec[model.StepSpec]) (*answer[model.StepResult], error) {
 		result, err := applyStep(ctx, s, in.Body)
 		return answered(ctx, s, result, err)
@@ -76,17 +76,27 @@ func exportFiles(ctx context.Context, s *server, in *exportInput) (export model.
 	return export, err
 }
 
-func planFiles(ctx context.Context, s *server, set model.FileSet) (model.FilePlan, error) {
+func planFiles(ctx context.Context, s *server, set model.FileSet) (plan model.FilePlan, err error) {
+	err = rehearsing(ctx, s, func() error {
+		plan, err = s.Files.Plan(ctx, newDelegate(ctx, s), set)
+		return err
+	})
+	return plan, err
+}
+
+// rehearsing limits the work that may fork the store.
+func rehearsing(ctx context.Context, s *server, work func() error) error {
 	select {
 	case s.planning <- struct{}{}:
 		defer func() { <-s.planning }()
 	case <-ctx.Done():
-		return model.FilePlan{}, ctx.Err()
+		return ctx.Err()
 	}
+
 	start := time.Now()
-	plan, err := s.Files.Plan(ctx, newDelegate(ctx, s), set)
+	err := work()
 	noteOf(ctx).scanned += scanSize * int(time.Since(start)/s.limits.reads.Interval) // so no caller keeps more than one plan going
-	return plan, err
+	return err
 }
 
 func applyStep(ctx context.Context, s *server, spec model.StepSpec) (model.StepResult, error) {

@@ -220,7 +220,7 @@ func (a adapter) Handle(op *huma.Operation, handler func(huma.Context)) {
 	}
 	serve := func(w http.ResponseWriter, r *http.Request) { handler(humago.NewContext(op, r, w)) }
 	if changes := op.Method != http.MethodGet && !rt.readOnly; changes && ruleOf(op.Method+" "+op.Path).audience == user {
-		serve = withPreconditions(a.s, op, serve)
+		serve = withPreconditions(a.s, op, forbidLosses(a.s, op.Method+" "+op.Path, serve))
 	}
 	a.s.handle(op.Method+" "+op.Path, rt, func(w http.ResponseWriter, r *http.Request) {
 		if err := respell(a.s, op, r); err != nil {

@@ -40,6 +40,8 @@ func projectRoutes(s *server) {
 	n := projects
 	listIn(s, n.op("listProjects", "GET /v1/tenants/{id}/projects", "List the projects of a tenant"), tenants, "tenantId", n, "name")
 	change(s, n.op("createProject", "POST /v1/tenants/{id}/projects", "Create a project with a share of a resource ticket"), tenants, s.Projects.CreateProject)
+	change(s, projects.op("setDefaultProtection", "PUT /v1/projects/{id}/default_protection",
+		"Decide whether a project's new clusters, VMs and disks get deletion protection"), projects, s.Protection.SetProjectDefault)
 	get(s, n.op("getProject", "GET /v1/projects/{id}", "Show a project"), n)
 	change(s, n.op("updateProject", "PATCH /v1/projects/{id}", "Change a project's share of its resource ticket"), n, s.Projects.UpdateProject)
 	act(s, n.op("deleteProject", "DELETE /v1/projects/{id}", "Delete an empty project and return its quota"), n, s.Projects.DeleteProject)

@@ -366,7 +366,8 @@ func TestEveryChangeIsAudited(t *testing.T) {
 		}
 		for _, caller := range []string{"system-administrator", "no-role"} {
 			status, _ := s.send(caller, method+" "+cmp.Or(row.path, path), row.body)
-			if want := method != http.MethodGet && !strings.HasSuffix(path, "-previews") && path != "/v1/files/plans" || credentials.MatchString(path); want != (len(s.audit) == 1) {
+			changes := method != http.MethodGet && !strings.HasSuffix(path, "previews") && path != "/v1/files/plans"
+			if want := changes || credentials.MatchString(path); want != (len(s.audit) == 1) {
 				t.Errorf("%s as %s: got entries %+v, want one: %t", row.pattern, caller, s.audit, want)
 			}
 			for _, e := range s.audit {

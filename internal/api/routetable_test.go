@@ -92,6 +92,12 @@ var table = []struct {
 
 	// test/files checks the rights on the objects in the files.
 	{"GET /v1/files", allUsers, "", ""},
+	{"POST /v1/previews", allUsers, "", `{"method":"POST","path":"/v1/flavors"}`},
+	{"PATCH /v1/vms/{id}", vmWriters, "/v1/vms/vm", `{"deletionProtection":true}`},
+	{"PATCH /v1/disks/{id}", projectWriters, "/v1/disks/persistent-disk", `{"deletionProtection":true}`},
+	{"PATCH /v1/backups/{id}", clusterOwners, "/v1/backups/backup", `{"deletionProtection":true}`},
+	{"PUT /v1/projects/{id}/default_protection", projectOwners, "/v1/projects/project/default_protection", `{"deletionProtection":true}`},
+
 	{"POST /v1/files/plans", allUsers, "", `{"name":"a","documents":[]}`},
 	{"POST /v1/files/steps", allUsers, "", `{"set":"a","document":"kind: Installation","action":"track"}`},
 

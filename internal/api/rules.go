@@ -320,6 +320,13 @@ var rules = map[string]rule{
 	"POST /v1/files/plans": anyUser,
 	"POST /v1/files/steps": anyUser,
 
+	"POST /v1/previews": anyUser, // it needs the permissions of the request that it describes
+
+	"PATCH /v1/vms/{id}":                       need(policy.Change, vms), // see also protectionRoute
+	"PATCH /v1/disks/{id}":                     need(policy.Change, disks),
+	"PATCH /v1/backups/{id}":                   need(policy.Delete, clusterBackups),
+	"PUT /v1/projects/{id}/default_protection": need(policy.Grant, projects),
+
 	"GET /v1/webhooks":                anyUser,
 	"POST /v1/webhooks":               onSystem(policy.Create),
 	"POST /v1/projects/{id}/webhooks": need(policy.Grant, projects), // it lets an outsider see the clusters' health

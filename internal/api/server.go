@@ -68,6 +68,7 @@ func newServer(cfg Config) *server {
 	dockerCredentialRoute(s)
 	insightRoutes(s)
 	fileRoutes(s)
+	previewRoute(s)
 	eventRoutes(s)
 	consoleRoutes(s)
 	nodeLogRoute(s)
@@ -83,7 +84,7 @@ func newServer(cfg Config) *server {
 	return s
 }
 
-// newNounServer returns a server with only the routes of the nouns.
+// newNounServer returns a server with only the routes that a rehearsal needs.
 func newNounServer(cfg Config) *server {
 	if cfg.HeartbeatInterval == 0 {
 		cfg.HeartbeatInterval = 10 * time.Second
@@ -110,6 +111,7 @@ func newNounServer(cfg Config) *server {
 	for _, n := range nouns {
 		n.routes(s)
 	}
+	bucketRoutes(s)
 	s.photon = compat.New(http.HandlerFunc(s.serve), s.decline)
 	return s
 }

@@ -87,6 +87,9 @@ type Services struct {
 	ClusterTypes    ClusterTypes
 	Files           Files
 	Rehearsals      Rehearsals
+	Protection      Protection
+	// Losses is optional. Without it, no route is held to its declaration.
+	Losses Losses
 	// Photon is optional. Without it, no request for a cluster defines a subnet.
 	Photon Photon
 	// Observer is optional. Without it, conditions are shown as they are stored.
@@ -146,6 +149,8 @@ func ServicesOf(c *control.Controller) Services {
 		ClusterTypes:    c.Clusters.Types(),
 		Files:           c.Sets,
 		Rehearsals:      c,
+		Protection:      c.Protection,
+		Losses:          c.Losses,
 		Photon:          c.Photon,
 		Observer:        c.Observer,
 		Causes:          c.Causes,

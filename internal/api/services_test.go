@@ -275,7 +275,10 @@ func (f fakeClusters) ChangeAddOns(_ context.Context, id string, c model.AddOnCh
 func (f fakeClusters) TriggerMaintenance(_ context.Context, id string) (*model.Task, error) {
 	return f.record("TriggerMaintenance " + id)
 }
-func (f fakeClusters) DeleteCluster(_ context.Context, id string) (*model.Task, error) {
+func (f fakeClusters) Delete(_ context.Context, id string, o model.ClusterDeleteOptions) (*model.Task, error) {
+	if o.Volumes {
+		return f.record("DeleteClusterAndVolumes " + id)
+	}
 	return f.record("DeleteCluster " + id)
 }
 func (f fakeClusters) IssueCredential(_ context.Context, id string, u model.ClusterUser) (model.ClusterCredential, error) {

@@ -59,6 +59,8 @@ var sizes = map[string]size{
 	"trustBundle": {characters: 64 << 10},
 	"secret":      {characters: 256},
 
+	"ChangeRequest.body": {items: 100, bytes: 512 << 10}, // the route that it is for has limits of its own
+
 	"code": loginSize, "codeVerifier": loginSize, "deviceCode": loginSize, "refreshToken": loginSize,
 
 	"addOnValues": mapSize, "arguments": mapSize, "devices": mapSize, "environment": mapSize, "extendedProperties": mapSize, "labels": mapSize,

@@ -28,7 +28,9 @@ func withoutLimit(schemas huma.Registry, at string, s *huma.Schema, counted bool
 		limited, paths = s.MaxItems != nil, withoutLimit(schemas, at+"[]", s.Items, false)
 	case isMap:
 		limited, paths = counted || s.MaxProperties != nil && s.Extensions[maxBytesKey] != nil, withoutLimit(schemas, at+"{}", values, true)
-	case s.Type == "" || s.Type == huma.TypeObject:
+	case s.Type == "":
+		limited = counted
+	case s.Type == huma.TypeObject:
 		limited = false
 	}
 	if !limited {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/input/userdata"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 // VMs is the service that manages VMs.
@@ -58,7 +59,9 @@ var vms = &noun[model.VM]{
 
 func vmRoutes(s *server) {
 	listIn(s, vms.op("listVMs", "GET /v1/projects/{id}/vms", "List the VMs of a project"), projects, "projectId", vms, "name")
-	change(s, vms.op("createVM", "POST /v1/projects/{id}/vms", "Create a VM"), projects, createVM(s.VMs))
+	change(s, vms.op("createVM", "POST /v1/projects/{id}/vms", "Create a VM"), projects,
+		protectingNew(s, func(spec *model.VMCreateSpec) *bool { return &spec.DeletionProtection }, createVM(s.VMs)))
+	protectionRoute(s, vms, "VM", policy.Grant, s.Protection.ProtectVM)
 	get(s, vms.op("getVM", "GET /v1/vms/{id}", "Show a VM"), vms)
 	act(s, vms.op("deleteVM", "DELETE /v1/vms/{id}", "Delete a VM that is powered off"), vms, s.VMs.DeleteVM)
 	listIn(s, vms.op("listVMTasks", "GET /v1/vms/{id}/tasks", "List the tasks of a VM"), vms, "entityId", tasks, "state")

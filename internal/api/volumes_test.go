@@ -30,10 +30,6 @@ func (f fakeDisks) AssignDisk(_ context.Context, id string, op model.DiskAssignO
 	return f.record("AssignDisk " + id + " " + op.ClusterID)
 }
 
-func (f fakeClusters) DeleteClusterAndVolumes(_ context.Context, id string) (*model.Task, error) {
-	return f.record("DeleteClusterAndVolumes " + id)
-}
-
 func TestVolumesAreDeletedOnlyOnRequest(t *testing.T) {
 	s := newSociety()
 	for query, want := range map[string]string{

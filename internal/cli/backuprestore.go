@@ -20,16 +20,18 @@ const restoreTimeHelp = "`TIME` to restore to, such as '2027-01-31 08:00:00+01',
 
 func backupRestore(s *session) *cobra.Command {
 	var noWait bool
+	var op types.ClusterRestoreOperation
 	c := clusterBackups.objectCommand(s, "restore", "Restore a cluster from a backup, or to a point in time", nil)
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		b, target, err := findRestorePoint(ctx, s, c, args[0])
 		if err != nil {
 			return err
 		}
-		if err := s.prompt.confirmDataLoss(restoreEffect(b, target)); err != nil {
-			return err
-		}
-		task, err := api.Backups.RestoreTo(ctx, b.ClusterID, b.ID, target.String())
+
+		op.BackupID, op.Time = b.ID, target.String()
+		task, err := destructive{restoreEffect(b, target), func(api *client.Client) (*types.Task, error) {
+			return api.Backups.RestoreWith(ctx, b.ClusterID, op)
+		}}.after(ctx, s, api, s.prompt.confirmDataLoss)
 		if errors.Is(err, types.ErrorOf(types.CodeClusterNotFound)) {
 			source := strings.TrimSuffix(args[0]+" --time "+target.String(), " --time ")
 			return fmt.Errorf("cluster %s was deleted; create a new one with \"pleiad cluster create --from-backup %s\"", b.ClusterName, source)
@@ -38,8 +40,9 @@ func backupRestore(s *session) *cobra.Command {
 		}
 		return s.clusterTask(ctx, task, "Restoring", b.ClusterName, noWait)
 	})
-	c.Long = `Return a cluster to the state in one of its backups. Later changes are lost. The cluster keeps
-its address and its credentials. With --time, name the cluster, and the command chooses the backup.
+	c.Long = `Return a cluster to the state in one of its backups. A cluster that works is backed up first, so that
+you can undo this. It keeps its address and its credentials. With --time, name the cluster, and the
+command chooses the backup.
 
 In Kubernetes, new nodes replace the control plane and the workers that joined or received a
 volume after the backup. Other types, such as databases, load the backup into their running nodes.
@@ -48,6 +51,7 @@ To restore into a new cluster, use "pleiad cluster create --from-backup".`
 	c.Example = `  pleiad cluster backup restore before-upgrade
   pleiad cluster backup restore db --time 2027-01-31T08:00:00Z`
 	c.Flags().String("time", "", restoreTimeHelp)
+	c.Flags().BoolVar(&op.SkipLastBackup, "skip-last-backup", false, "do not back up the cluster's present state first")
 	noWaitFlag(c, &noWait)
 	return c
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -78,35 +77,24 @@ func (f scheduleFlags) applyTo(was types.BackupSchedule) types.BackupSchedule {
 	}
 }
 
-// setSchedule asks before it shortens a change log, and returns the changed cluster.
+// setSchedule returns the changed cluster.
 func setSchedule(
 	ctx context.Context, s *session, api *client.Client, cl *types.Cluster, schedule types.BackupSchedule,
 ) (*types.Cluster, error) {
-	if err := confirmShorterLog(ctx, s, api, cl, schedule); err != nil {
-		return nil, err
+	d := destructive{"change the backup schedule of cluster " + cl.Name, func(api *client.Client) (*types.Task, error) {
+		return api.Backups.SetSchedule(ctx, cl.ID, schedule)
+	}}
+
+	send := d.askingIfNeeded
+	if retention := time.Duration(schedule.RetentionMinutes) * time.Minute; retention != 0 && retention < cl.LogRetention() {
+		d.action = "give up restoring cluster " + cl.Name + " to the times before " + timeText(time.Now().Add(-retention).UnixMilli())
+		send = d.confirmingDataLoss
 	}
-	if _, err := api.Backups.SetSchedule(ctx, cl.ID, schedule); err != nil {
+
+	if _, err := send(ctx, s, api); err != nil {
 		return nil, err
 	}
 	return api.Clusters.Get(ctx, cl.ID)
-}
-
-func confirmShorterLog(ctx context.Context, s *session, api *client.Client, cl *types.Cluster, schedule types.BackupSchedule) error {
-	retention := time.Duration(schedule.RetentionMinutes) * time.Minute
-	if retention == 0 || retention >= cl.LogRetention() {
-		return nil
-	}
-	backups, err := api.Backups.OfCluster(ctx, cl.ID)
-	if err != nil {
-		return err
-	}
-
-	horizon := time.Now().Add(-retention).UnixMilli()
-	reachesBeyond := func(b types.ClusterBackup) bool { return b.RecoverableUntil != 0 && b.ReceivedTime < horizon }
-	if !slices.ContainsFunc(backups, reachesBeyond) {
-		return nil
-	}
-	return s.prompt.confirmDataLoss(fmt.Sprintf("give up restoring cluster %s to the times before %s", cl.Name, timeText(horizon)))
 }
 
 // scheduleColumns adds the change log's retention for people, if the cluster has one.

@@ -78,7 +78,11 @@ All backups are useless without the server's file seal.key. Keep a copy of it el
 		if err != nil {
 			return err
 		}
-		if _, err := api.System.SetBackupStorage(ctx, spec); err != nil {
+
+		d := destructive{"change the backup storage", func(api *client.Client) (*types.Task, error) {
+			return api.System.SetBackupStorage(ctx, spec)
+		}}
+		if _, err := d.askingIfNeeded(ctx, s, api); err != nil {
 			return err
 		}
 		if current.URL == "" && s.out.format == formatTable {

@@ -50,6 +50,7 @@ var clusters = resource[types.Cluster, client.Clusters]{
 	list:      client.Clusters.List,
 	get:       client.Clusters.Get,
 	remove:    client.Clusters.Delete,
+	protect:   client.Clusters.Protect,
 	tasks:     client.Clusters.Tasks,
 }
 
@@ -206,7 +207,9 @@ A resize supersedes one that is still running. "pleiad task cancel" returns to t
 			return err
 		}
 		op.Force, op.DrainTimeoutSeconds = o.Force, o.TimeoutSeconds
-		task, err := api.Clusters.Resize(ctx, found.ID, op)
+		task, err := destructive{"resize cluster " + found.Name, func(api *client.Client) (*types.Task, error) {
+			return api.Clusters.Resize(ctx, found.ID, op)
+		}}.askingIfNeeded(ctx, s, api)
 		if err != nil {
 			return err
 		}
@@ -238,7 +241,9 @@ func clusterResume(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		task, err := api.Clusters.ResumeWith(ctx, found.ID, o)
+		task, err := destructive{"resume cluster " + found.Name, func(api *client.Client) (*types.Task, error) {
+			return api.Clusters.ResumeWith(ctx, found.ID, o)
+		}}.askingIfNeeded(ctx, s, api)
 		if err != nil {
 			return err
 		}

@@ -42,11 +42,15 @@ var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 			return model.Count(len(b.Replicas), "server")
 		}},
 	}),
-	optional:  []column[types.ClusterBackup]{{"Increment of", func(b types.ClusterBackup) string { return b.BaseID }}},
+	optional: []column[types.ClusterBackup]{
+		{"Increment of", func(b types.ClusterBackup) string { return b.BaseID }},
+		{"Deletion protection", func(v types.ClusterBackup) string { return onText(v.DeletionProtection) }},
+	},
 	forPeople: []column[types.ClusterBackup]{{"Expires", expiryText}},
 	list:      client.Backups.List,
 	get:       client.Backups.Get,
 	remove:    client.Backups.Delete,
+	protect:   client.Backups.Protect,
 }
 
 func clusterBackupCommand(s *session) *cobra.Command {
@@ -78,6 +82,7 @@ the objects, without the contents of volumes. The backup stays until you delete 
 delete the cluster.`
 	c.Flags().StringVarP(&spec.Name, "name", "n", "", "`NAME` of the backup (default: the cluster's name and the time)")
 	c.Flags().BoolVar(&spec.Incremental, "incremental", false, "save only the changes since the last full manual backup, if the type can")
+	protectionFlag(c.Flags(), &spec.DeletionProtection, "backup")
 	noWaitFlag(c, &noWait)
 	return c
 }

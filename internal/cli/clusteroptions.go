@@ -16,6 +16,11 @@ import (
 func addOptionFlags(set *pflag.FlagSet) {
 	for _, o := range option.All {
 		sentence := strings.ToLower(o.Description[:1]) + strings.TrimSuffix(o.Description[1:], ".")
+		if o.IsSwitch() {
+			set.Bool(o.Flag, false, sentence+"; --"+o.Flag+"=false turns that off")
+			continue
+		}
+
 		word := regexp.MustCompile(`(?i)\b` + o.Placeholder + `\b`)
 		usage := word.ReplaceAllString(sentence, "`"+o.Placeholder+"`") + "; " + o.Off() + " turns that off"
 		if o.IsNumber() {
@@ -35,9 +40,12 @@ func setOptions(c *cobra.Command, request any) (found bool) {
 
 		found = true
 		text := c.Flags().Lookup(o.Flag).Value.String()
-		if number, err := strconv.Atoi(text); err == nil && o.IsNumber() {
+		switch number, err := strconv.Atoi(text); {
+		case o.IsSwitch():
+			o.Set(request, text == "true")
+		case o.IsNumber() && err == nil:
 			o.Set(request, number)
-		} else {
+		default:
 			o.Set(request, text)
 		}
 	}

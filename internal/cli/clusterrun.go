@@ -32,7 +32,9 @@ func clusterRun(s *session) *cobra.Command {
 			return listActions(ctx, s, api, found)
 		}
 		spec.Name = args[1]
-		task, err := api.Clusters.RunAction(ctx, found.ID, spec)
+		task, err := destructive{"run " + spec.Name + " on cluster " + found.Name, func(api *client.Client) (*types.Task, error) {
+			return api.Clusters.RunAction(ctx, found.ID, spec)
+		}}.askingIfNeeded(ctx, s, api)
 		if err != nil {
 			return err
 		}

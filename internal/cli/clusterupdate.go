@@ -141,5 +141,13 @@ func (f *updateFlags) confirmFlavors(ctx context.Context, s *session, api *clien
 		}
 		f.spec.Flavors[workers.Name] = f.workerFlavor
 	}
-	return s.prompt.confirm("replace nodes of cluster " + cl.Name + " and delete what is stored only on their root disks")
+	return f.confirmReplacement(ctx, s, api, cl, "replace nodes of cluster "+cl.Name)
+}
+
+func (f *updateFlags) confirmReplacement(ctx context.Context, s *session, api *client.Client, cl *types.Cluster, action string) error {
+	d := destructive{send: func(api *client.Client) (*types.Task, error) { return api.Clusters.Update(ctx, cl.ID, f.spec) }}
+	if err := d.showLosses(ctx, s, api); err != nil {
+		return err
+	}
+	return s.prompt.confirm(action + " and delete what is stored only on their root disks")
 }

@@ -19,12 +19,19 @@ func (p *prompter) confirm(action string) error {
 
 func (p *prompter) canAsk() bool { return p.interactive || p.structured && isTerminal(p.in) }
 
+// showsQuestion reports whether confirm prints its question. An answer from a pipe gets none.
+func (p *prompter) showsQuestion() bool { return !p.assumeYes && p.canAsk() && !p.piped() }
+
 // confirmDataLoss is confirm for the data of databases and volumes, and for backups. It warns a script without --yes.
 func (p *prompter) confirmDataLoss(action string) error {
 	if !p.assumeYes && !p.canAsk() {
-		fmt.Fprintf(p.out, "Warning: nobody was asked, and this will %s. Pass --yes to confirm that in scripts.\n", action)
+		p.warnUnasked(action)
 	}
 	return p.confirm(action)
+}
+
+func (p *prompter) warnUnasked(action string) {
+	fmt.Fprintf(p.out, "Warning: nobody was asked, and this will %s. Pass --yes to confirm that in scripts.\n", action)
 }
 
 // confirmDeletion is confirm for the deletions that Photon had too. Its scripts read JSON, and expect no question

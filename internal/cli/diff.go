@@ -220,6 +220,9 @@ func (p *printer) printChange(c types.ObjectChange) {
 				p.say("        %s", line)
 			}
 		}
+		for _, line := range notation.Losses(step.Losses, step.Notes) {
+			p.say("        %s", line)
+		}
 	}
 }
 

@@ -34,13 +34,17 @@ var disks = resource[types.Disk, client.Disks]{
 		{"Error", func(d types.Disk) string { return errorText(d.Error) }},
 		{"Conditions", func(d types.Disk) string { return conditionsText(d.Conditions) }},
 	},
-	optional:   []column[types.Disk]{{"Cluster", ownerText}, {"Claim", claimText}, {"Source", sourceText}, {"Protected", protectionText}, {"Set aside until", setAsideText}},
+	optional: []column[types.Disk]{
+		{"Cluster", ownerText}, {"Claim", claimText}, {"Source", sourceText}, {"Protected", protectionText}, {"Set aside until", setAsideText},
+		{"Deletion protection", func(v types.Disk) string { return onText(v.DeletionProtection) }},
+	},
 	otherNames: func(d types.Disk) []string { return strings.Fields(d.Claim) },
 	outdated:   released,
 	state:      func(d types.Disk) string { return string(d.State) },
 	list:       client.Disks.List,
 	get:        client.Disks.Get,
 	remove:     client.Disks.Delete,
+	protect:    client.Disks.Protect,
 	tasks:      client.Disks.Tasks,
 }
 
@@ -90,6 +94,7 @@ func diskCreate(s *session) *cobra.Command {
 	f.StringVarP(&capacity, "capacityGB", "c", "", "size in `GB`")
 	f.StringVarP(&affinities, "affinities", "a", "", "what the disk must be close to, as `KIND:ID` pairs, comma separated; KIND is vm, datastore, host or availabilityZone")
 	f.StringVarP(&tags, "tags", "s", "", "`TAGS`, comma separated")
+	protectionFlag(f, &spec.DeletionProtection, "disk")
 	s.scope.addFlags(c, inProject)
 	return c
 }

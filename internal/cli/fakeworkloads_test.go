@@ -82,13 +82,18 @@ func (f *fakeClusters) TriggerMaintenance(context.Context, string) (*model.Task,
 	return doneTask("TRIGGER_CLUSTER_MAINTENANCE", "cluster", f.ids.next()), nil
 }
 
-func (f *fakeClusters) DeleteCluster(_ context.Context, id string) (*model.Task, error) {
+func (f *fakeClusters) Delete(_ context.Context, id string, o model.ClusterDeleteOptions) (*model.Task, error) {
+	if o.Volumes {
+		f.requests.record("delete the volumes")
+	}
 	return doneTask("DELETE_CLUSTER", "cluster", id), nil
 }
 
-func (f *fakeClusters) DeleteClusterAndVolumes(ctx context.Context, id string) (*model.Task, error) {
-	f.requests.record("delete the volumes")
-	return f.DeleteCluster(ctx, id)
+// noDefaultProtection leaves the rest of its service to the tests in test/files.
+type noDefaultProtection struct{ api.Protection }
+
+func (noDefaultProtection) ForNew(_ context.Context, _ string, requested bool) (bool, error) {
+	return requested, nil
 }
 
 func (f *fakeClusters) IssueCredential(_ context.Context, _ string, u model.ClusterUser) (model.ClusterCredential, error) {

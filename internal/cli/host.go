@@ -106,10 +106,11 @@ func hostEvacuate(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.prompt.confirm("evacuate host " + found.String() + ", restart its standalone VMs elsewhere, and delete the data that is stored only on its cluster nodes"); err != nil {
-			return err
-		}
-		task, err := api.Hosts.EnterMaintenance(ctx, found.ID)
+
+		action := "evacuate host " + found.String() + ", restart its standalone VMs elsewhere, and delete the data that is stored only on its cluster nodes"
+		task, err := destructive{action, func(api *client.Client) (*types.Task, error) {
+			return api.Hosts.EnterMaintenance(ctx, found.ID)
+		}}.after(ctx, s, api, s.prompt.confirm)
 		if err != nil {
 			return err
 		}

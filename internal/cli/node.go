@@ -194,10 +194,11 @@ func nodeReplace(s *session) *cobra.Command {
 		if o.Force {
 			action += ", without regard to disruption budgets"
 		}
-		if err := s.prompt.confirm(action); err != nil {
-			return err
-		}
-		task, err := api.Nodes.Replace(ctx, node.ClusterID, node.ID, types.NodeReplaceSpec{Force: o.Force, DrainTimeoutSeconds: o.TimeoutSeconds})
+
+		spec := types.NodeReplaceSpec{Force: o.Force, DrainTimeoutSeconds: o.TimeoutSeconds}
+		task, err := destructive{action, func(api *client.Client) (*types.Task, error) {
+			return api.Nodes.Replace(ctx, node.ClusterID, node.ID, spec)
+		}}.after(ctx, s, api, s.prompt.confirm)
 		if err != nil {
 			return err
 		}

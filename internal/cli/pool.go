@@ -83,7 +83,9 @@ func poolSubnetColumn(ctx context.Context, api *client.Client, cl *types.Cluster
 
 // poolCommand completes a command whose arguments start with a cluster and a pool. start gets those
 // after the cluster.
-func poolCommand(s *session, c *cobra.Command, start func(context.Context, client.Pools, *types.Cluster, []string) (*types.Task, error)) *cobra.Command {
+func poolCommand(
+	s *session, c *cobra.Command, start func(context.Context, *client.Client, *types.Cluster, []string) (*types.Task, error),
+) *cobra.Command {
 	var noWait bool
 	noWaitFlag(c, &noWait)
 	s.scope.addFlags(c, inProject)
@@ -95,7 +97,7 @@ func poolCommand(s *session, c *cobra.Command, start func(context.Context, clien
 		if pools := withName(found.Pools, args[1], func(p types.Pool) []string { return []string{p.Name} }); len(pools) == 1 {
 			args[1] = pools[0].Name
 		}
-		task, err := start(ctx, api.Pools, found, args[1:])
+		task, err := start(ctx, api, found, args[1:])
 		if err != nil {
 			return err
 		}
@@ -184,7 +186,7 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 	zones.completeFlag(s, c, "zone")
 	subnets.completeFlag(s, c, "subnet")
 	must(c.RegisterFlagCompletionFunc("set", completeForCluster(s, poolSettingWords)))
-	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *types.Cluster, args []string) (_ *types.Task, err error) {
+	return poolCommand(s, c, func(ctx context.Context, api *client.Client, cl *types.Cluster, args []string) (_ *types.Task, err error) {
 		spec.Name = args[0]
 		if c.Flags().Changed("count") {
 			spec.Count = &count
@@ -204,7 +206,7 @@ when pods cannot be placed, and shrinks when its nodes are idle.`,
 		if spec.SubnetID, err = subnets.optionalID(ctx, s, subnet); err != nil {
 			return nil, err
 		}
-		return api.Create(ctx, cl.ID, spec)
+		return api.Pools.Create(ctx, cl.ID, spec)
 	})
 }
 
@@ -238,7 +240,7 @@ supersedes one that is still running.`,
 	drain.add(c)
 	scaling.add(c)
 	flagGroup(c, "Autoscaling", func(f *pflag.FlagSet) { f.BoolVar(&fixed, "fixed", false, "turn autoscaling off") })
-	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *types.Cluster, args []string) (*types.Task, error) {
+	return poolCommand(s, c, func(ctx context.Context, api *client.Client, cl *types.Cluster, args []string) (*types.Task, error) {
 		var a types.Autoscaling
 		if p := cl.Pool(strings.ToLower(args[0])); p != nil && !fixed {
 			a = p.Autoscaling
@@ -265,7 +267,9 @@ supersedes one that is still running.`,
 			return nil, err
 		}
 		op.Force, op.DrainTimeoutSeconds = o.Force, o.TimeoutSeconds
-		return api.Resize(ctx, cl.ID, args[0], op)
+		return destructive{"resize pool " + args[0], func(api *client.Client) (*types.Task, error) {
+			return api.Pools.Resize(ctx, cl.ID, args[0], op)
+		}}.askingIfNeeded(ctx, s, api)
 	})
 }
 
@@ -276,14 +280,13 @@ func poolDelete(s *session) *cobra.Command {
 	}
 	var drain drainFlags
 	drain.add(c)
-	return poolCommand(s, c, func(ctx context.Context, api client.Pools, cl *types.Cluster, args []string) (*types.Task, error) {
+	return poolCommand(s, c, func(ctx context.Context, api *client.Client, cl *types.Cluster, args []string) (*types.Task, error) {
 		o, err := drain.options()
 		if err != nil {
 			return nil, err
 		}
-		if err := s.prompt.confirm("delete pool " + args[0] + " of cluster " + cl.Name); err != nil {
-			return nil, err
-		}
-		return api.DeleteWith(ctx, cl.ID, args[0], o)
+		return destructive{"delete pool " + args[0] + " of cluster " + cl.Name, func(api *client.Client) (*types.Task, error) {
+			return api.Pools.DeleteWith(ctx, cl.ID, args[0], o)
+		}}.after(ctx, s, api, s.prompt.confirm)
 	})
 }

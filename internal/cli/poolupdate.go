@@ -55,7 +55,13 @@ replaces them. If a node does not come up, the pool returns to its previous valu
 		if update.spec, err = f.specFor(pools[0]); err != nil {
 			return err
 		}
-		if err := f.confirm(s, pools[0], update.spec.Pools[pools[0].Name].Taints); err != nil {
+
+		if p := pools[0]; f.flavor != "" && p.Count > 0 {
+			err = update.confirmReplacement(ctx, s, api, found, "replace the nodes of pool "+p.Name)
+		} else {
+			err = confirmTaints(s, p, update.spec.Pools[p.Name].Taints)
+		}
+		if err != nil {
 			return err
 		}
 		return update.send(ctx, s, api, found)
@@ -105,16 +111,12 @@ func (f *poolUpdateFlags) taintsOf(p types.Pool) ([]types.Taint, error) {
 	return append(taints, added...), nil
 }
 
-// confirm asks before a change that stops pods.
-func (f *poolUpdateFlags) confirm(s *session, p types.Pool, taints []types.Taint) error {
+// confirmTaints asks before a change that stops pods.
+func confirmTaints(s *session, p types.Pool, taints []types.Taint) error {
 	evicts := func(t types.Taint) bool {
 		return strings.EqualFold(t.Effect, "NoExecute") && !slices.Contains(p.Taints, t)
 	}
-	switch {
-	case p.Count == 0:
-	case f.flavor != "":
-		return s.prompt.confirm("replace the nodes of pool " + p.Name + " and delete what is stored only on their root disks")
-	case slices.ContainsFunc(taints, evicts):
+	if p.Count > 0 && slices.ContainsFunc(taints, evicts) {
 		return s.prompt.confirm("evict all pods of pool " + p.Name + " that do not tolerate the taint, without regard to disruption budgets")
 	}
 	return nil

@@ -28,6 +28,7 @@ var projects = resource[types.Project, client.Projects]{
 		{"Security groups", func(p types.Project) string { return groupsText(p.SecurityGroups) }},
 		{"Used", func(p types.Project) string { return usageText(p.ResourceTicket.Limits, p.ResourceTicket.Usage) }},
 	},
+	optional: []column[types.Project]{{"Default protection", func(v types.Project) string { return onText(v.DefaultDeletionProtection) }}},
 	scripted: map[string]func(types.Project) string{
 		"Limits": func(v types.Project) string { return scriptedQuota(v.ResourceTicket.Limits) },
 		"Usage":  func(v types.Project) string { return scriptedQuota(v.ResourceTicket.Usage) },
@@ -42,7 +43,8 @@ func init() { register(forTenants, projectCommand) }
 
 func projectCommand(s *session) *cobra.Command {
 	return projects.command(s, projectCreate(s), projectUpdate(s), projectSet(s), currentCommand(s, "project", func(c *config) *ref { return c.Project }),
-		securityGroupsCommand(s, projects), quotaCommand(s, projects), iamCommand(s, projects), projectDockerEnv(s))
+		securityGroupsCommand(s, projects), quotaCommand(s, projects), iamCommand(s, projects), projectDockerEnv(s),
+		projectDefaultProtection(s))
 }
 
 func projectCreate(s *session) *cobra.Command {

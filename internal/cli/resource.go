@@ -54,6 +54,10 @@ type resource[T, C any] struct {
 	tasks  func(c C, ctx context.Context, id string, filters ...client.Filter) ([]types.Task, error)
 	// loss ends the question if a deletion destroys what none of Photon's could; may be nil.
 	loss func() string
+	// askMore follows that question; may be nil.
+	askMore func(ctx context.Context, id string) error
+	// protect is nil if the noun has no deletion protection.
+	protect func(c C, ctx context.Context, id string, on bool) (*types.Task, error)
 }
 
 // all adapts the list method of a noun that belongs to no tenant or project.
@@ -83,6 +87,9 @@ func (r resource[T, C]) command(s *session, more ...*cobra.Command) *cobra.Comma
 	common := []*cobra.Command{r.listCommand(s), r.showCommand(s)}
 	if r.remove != nil {
 		common = append(common, r.deleteCommand(s))
+	}
+	if r.protect != nil {
+		common = append(common, protectionCommands(s, r)...)
 	}
 	if r.tasks != nil {
 		common = append(common, r.tasksCommand(s))
@@ -225,10 +232,7 @@ func (r resource[T, C]) deleteCommand(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := r.confirmDeletion(s, found); err != nil {
-			return err
-		}
-		task, err := r.remove(r.client(api), ctx, found.ID)
+		task, err := r.delete(ctx, s, api, found)
 		if err != nil {
 			return err
 		}
@@ -239,12 +243,24 @@ func (r resource[T, C]) deleteCommand(s *session) *cobra.Command {
 	})
 }
 
-func (r resource[T, C]) confirmDeletion(s *session, found ref) error {
-	action := "delete " + r.text() + " " + found.String()
+func (r resource[T, C]) delete(ctx context.Context, s *session, api *client.Client, found ref) (*types.Task, error) {
+	d := destructive{"delete " + r.text() + " " + found.String(), func(api *client.Client) (*types.Task, error) {
+		return r.remove(r.client(api), ctx, found.ID)
+	}}
+	ask := s.prompt.confirmDeletion
 	if r.loss != nil && r.loss() != "" {
-		return s.prompt.confirmDataLoss(action + " " + r.loss())
+		d.action, ask = d.action+" "+r.loss(), s.prompt.confirmDataLoss
 	}
-	return s.prompt.confirmDeletion(action)
+
+	if r.askMore == nil {
+		return d.after(ctx, s, api, ask)
+	}
+	return d.after(ctx, s, api, func(action string) error {
+		if err := ask(action); err != nil {
+			return err
+		}
+		return r.askMore(ctx, found.ID)
+	})
 }
 
 // objectCommand returns a command that has one argument, the object.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net/http"
 	"net/http/httptest"
 	"net/netip"
 	"slices"
@@ -154,13 +155,23 @@ func newTestServer(t *testing.T) *testServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ts := httptest.NewUnstartedServer(s.kinds.hideRoutes(api.New(s.config())))
+	ts := httptest.NewUnstartedServer(withoutPreviews(s.kinds.hideRoutes(api.New(s.config()))))
 	ts.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
 	ts.Config.ErrorLog = log.New(io.Discard, "", 0) // some tests cause failed handshakes
 	ts.StartTLS()
 	t.Cleanup(ts.Close)
 	s.url, s.fingerprint = ts.URL, authority.Fingerprint()
 	return s
+}
+
+// withoutPreviews answers like v0.6.0, because a preview needs a controller. The tests in test/files have one.
+func withoutPreviews(api http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/previews" {
+			r.URL.Path += "-is-unknown"
+		}
+		api.ServeHTTP(w, r)
+	})
 }
 
 // config returns a fake for each service. A fake that implements only part of its service
@@ -170,6 +181,7 @@ func (s *testServer) config() api.Config {
 	return api.Config{
 		Services: api.Services{
 			ClusterBackups:  struct{ api.ClusterBackups }{},
+			Protection:      noDefaultProtection{},
 			ChangeLogs:      struct{ api.ChangeLogs }{},
 			Buckets:         struct{ api.Buckets }{},
 			Tenants:         &fakeTenants{ids: ids, tenants: s.tenants},

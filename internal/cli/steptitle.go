@@ -26,6 +26,8 @@ func stepTitle(entity types.Entity, operation string) string {
 	switch {
 	case operation == "RESERVE_RESOURCE":
 		return "Reserve quota and capacity"
+	case operation == types.StepLastBackup:
+		return "Take a last backup"
 	case operation == "RESTART_NODE":
 		return "Restart the node"
 	case operation == "CREATE_VM" && entity.Kind == "cluster":

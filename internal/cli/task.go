@@ -154,12 +154,17 @@ VM, disk or backup deletes it. Deletions and restores cannot be canceled.`,
 			if err != nil {
 				return err
 			}
+
+			cancel := destructive{send: func(api *client.Client) (*types.Task, error) { return api.Tasks.Cancel(ctx, t.ID) }}
 			if effect, refusal := operation.CancelEffect(convert.To[*model.Task](t)); refusal == nil { // otherwise the server says why not
+				if err := cancel.showLosses(ctx, s, api); err != nil {
+					return err
+				}
 				if err := s.prompt.confirm(fmt.Sprintf("cancel %s of %s and %s", t.Operation, entityText(*t), effect)); err != nil {
 					return err
 				}
 			}
-			undo, err := api.Tasks.Cancel(ctx, t.ID)
+			undo, err := cancel.send(api)
 			switch {
 			case err != nil:
 				return err

@@ -82,11 +82,12 @@ func (f *upgradeFlags) run(ctx context.Context, s *session, api *client.Client, 
 	if to.Node != nil {
 		version = to.Node.Version
 	}
-	if err := s.prompt.confirm(fmt.Sprintf("change cluster %s from %s to %s (image %s) and delete the data that is stored only on its nodes",
-		found.Name, found.Version, version, to.Name)); err != nil {
-		return err
-	}
-	task, err := api.Clusters.ChangeVersion(ctx, found.ID, op)
+
+	action := fmt.Sprintf("change cluster %s from %s to %s (image %s) and delete the data that is stored only on its nodes",
+		found.Name, found.Version, version, to.Name)
+	task, err := destructive{action, func(api *client.Client) (*types.Task, error) {
+		return api.Clusters.ChangeVersion(ctx, found.ID, op)
+	}}.after(ctx, s, api, s.prompt.confirm)
 	if err != nil {
 		return err
 	}

@@ -54,16 +54,20 @@ var vms = resource[types.VM, client.VMs]{
 		{"Error", func(v types.VM) string { return errorText(v.Error) }},
 		{"Conditions", func(v types.VM) string { return conditionsText(v.Conditions) }},
 	},
-	optional: []column[types.VM]{{"Container image", func(v types.VM) string { return v.ContainerImage }}},
+	optional: []column[types.VM]{
+		{"Container image", func(v types.VM) string { return v.ContainerImage }},
+		{"Deletion protection", func(v types.VM) string { return onText(v.DeletionProtection) }},
+	},
 	forPeople: []column[types.VM]{
 		{"Machine size", func(v types.VM) string { return v.Size }},
 		{"PCI devices", func(v types.VM) string { return devicesText(v.Devices) }},
 	},
-	state:  func(v types.VM) string { return string(v.State) },
-	list:   client.VMs.List,
-	get:    client.VMs.Get,
-	remove: client.VMs.Delete,
-	tasks:  client.VMs.Tasks,
+	state:   func(v types.VM) string { return string(v.State) },
+	list:    client.VMs.List,
+	get:     client.VMs.Get,
+	remove:  client.VMs.Delete,
+	protect: client.VMs.Protect,
+	tasks:   client.VMs.Tasks,
 }
 
 func init() { register(forTenants, vmCommand) }

@@ -126,29 +126,30 @@ func sourceText(d types.Disk) string {
 }
 
 func clusterDelete(s *session) *cobra.Command {
-	var keep, remove bool
+	var keep bool
+	var options types.ClusterDeleteOptions
 	asking := clusters
-	asking.remove = func(k client.Clusters, ctx context.Context, id string) (_ *types.Task, err error) {
-		if !keep && !remove {
-			if remove, err = askAboutVolumes(ctx, s, id); err != nil {
-				return nil, err
-			}
+	asking.remove = func(k client.Clusters, ctx context.Context, id string) (*types.Task, error) {
+		return k.DeleteWith(ctx, id, options)
+	}
+	asking.askMore = func(ctx context.Context, id string) (err error) {
+		if !keep && !options.Volumes {
+			options.Volumes, err = askAboutVolumes(ctx, s, id)
 		}
-		if remove {
-			return k.DeleteWithVolumes(ctx, id)
-		}
-		return k.Delete(ctx, id)
+		return err
 	}
 	asking.loss = func() string {
-		if remove {
+		if options.Volumes {
 			return "with its volumes and data disks"
 		}
 		return ""
 	}
 	c := asking.deleteCommand(s)
-	c.Long = "Delete a cluster. If it has volumes, the command asks whether to delete them too.\nIn a script and with --yes, it keeps them unless you pass --delete-volumes."
+	c.Long = `Delete a cluster, after a last backup if its type has backups. If it has volumes, the command asks
+whether to delete them too. In a script and with --yes, it keeps them unless you pass --delete-volumes.`
+	c.Flags().BoolVar(&options.SkipLastBackup, "skip-last-backup", false, "do not back up the cluster first")
 	c.Flags().BoolVar(&keep, "keep-volumes", false, "keep the cluster's volumes as disks of the project")
-	c.Flags().BoolVar(&remove, "delete-volumes", false, "delete the cluster's volumes and their snapshots")
+	c.Flags().BoolVar(&options.Volumes, "delete-volumes", false, "delete the cluster's volumes and their snapshots")
 	c.MarkFlagsMutuallyExclusive("keep-volumes", "delete-volumes")
 	return c
 }

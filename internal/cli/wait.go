@@ -30,6 +30,8 @@ func (w *taskWaiter) finish(ctx context.Context, task *types.Task, label string)
 	if err != nil {
 		return err
 	}
+
+	defer sayLastBackup(w.out, done, label)
 	return w.out.printTask(done)
 }
 

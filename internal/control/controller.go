@@ -23,6 +23,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/endpoints"
 	"github.com/pleiad/pleiad/internal/control/cluster/logins"
+	"github.com/pleiad/pleiad/internal/control/cluster/losses"
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
 	"github.com/pleiad/pleiad/internal/control/cluster/nodeaccess"
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
@@ -49,6 +50,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/moves"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/orphans"
+	"github.com/pleiad/pleiad/internal/control/infra/protection"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
@@ -139,6 +141,7 @@ type Controller struct {
 	VMs        *vms.Service
 	Disks      *disks.Service
 	Volumes    *volumes.Service
+	Protection *protection.Service
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
 	Actions    *actions.Service
@@ -178,6 +181,8 @@ type Controller struct {
 	Ledger *ledger.Ledger
 	// Sessions holds the connections to hosts.
 	Sessions *hosts.Sessions
+	// Losses finds out what a request destroys.
+	Losses *losses.Assessor
 	// Causes explains internal errors to administrators.
 	Causes *tasks.Causes
 
@@ -240,7 +245,10 @@ func New(cfg Config) *Controller {
 	}
 	logs := &changelogs.Core{Base: base, Buckets: storage, Dir: blob.Dir(cfg.ChangesDir)}
 	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler, SoloRoles: cfg.SoloRoles}
-	backupCore := &backups.Core{Base: base, Clusters: core, Buckets: storage, Logs: logs, Files: backups.NewFiles(storage, cfg.BackupDir, cfg.Replica, cfg.Peers)}
+	backupCore := &backups.Core{
+		Base: base, Clusters: core, Buckets: storage, Logs: logs, Upgraded: cfg.Store.Upgraded,
+		Files: backups.NewFiles(storage, cfg.BackupDir, cfg.Replica, cfg.Peers),
+	}
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
 	observed := observer.New(base, nodes.Tracker, cfg.Replica, runner.Alive)
@@ -295,6 +303,8 @@ func New(cfg Config) *Controller {
 		VMs:        vmService,
 		Disks:      diskService,
 		Volumes:    &volumes.Service{Base: base, Disks: diskService, VMs: vmService, Tenancy: tenancy},
+		Protection: &protection.Service{Base: base, Writer: users, Upgraded: cfg.Store.Upgraded},
+		Losses:     &losses.Assessor{Backups: backupCore},
 		Orphans:    &orphans.Service{Base: base, Writer: users},
 		Monitoring: monitor,
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},

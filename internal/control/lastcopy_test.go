@@ -167,7 +167,7 @@ func (w *databaseWorld) awaitNoDisk() {
 func TestDiskIsSetAsideForThirtyDays(t *testing.T) {
 	w := newDatabaseWorld(t)
 	w.setAside()
-	w.Done(w.s.Clusters.DeleteClusterAndVolumes(t.Context(), w.cluster))
+	w.Done(w.s.Clusters.Delete(t.Context(), w.cluster, model.ClusterDeleteOptions{Volumes: true, SkipLastBackup: true}))
 	w.Done(w.s.Backups.DeleteBackup(t.Context(), w.completed()[0]))
 	w.Done(w.s.Tenancy.DeleteProject(t.Context(), w.Project))
 
@@ -186,7 +186,7 @@ func TestDiskIsSetAsideForThirtyDays(t *testing.T) {
 func TestDiskThatIsSetAsideGoesWithItsHost(t *testing.T) {
 	w := newDatabaseWorld(t)
 	w.setAside()
-	w.Done(w.s.Clusters.DeleteClusterAndVolumes(t.Context(), w.cluster))
+	w.Done(w.s.Clusters.Delete(t.Context(), w.cluster, model.ClusterDeleteOptions{Volumes: true, SkipLastBackup: true}))
 
 	w.Done(w.s.Hosts.SuspendHost(t.Context(), w.Hosts[0]))
 	w.Done(w.s.Hosts.DeleteHost(t.Context(), w.Hosts[0]))

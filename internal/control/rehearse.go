@@ -21,5 +21,9 @@ func (c *Controller) Rehearse() Rehearsal {
 	cfg.Connectors = rehearsal.Offline(cfg.Connectors, cfg.Store)
 	cfg.Images, cfg.Peers, cfg.TryPasswords = nil, nil, false
 	forked := New(cfg)
-	return Rehearsal{forked, cfg.Store, &rehearsal.World{Core: forked.Clusters.Core, Writer: forked.Clusters.Writer, Images: forked.Images}}
+	forked.Buckets.Offline = true
+	forked.Nodes.Tracker.Mirror(c.Nodes.Tracker)
+
+	world := &rehearsal.World{Core: forked.Clusters.Core, Writer: forked.Clusters.Writer, Images: forked.Images, Losses: forked.Losses}
+	return Rehearsal{forked, cfg.Store, world}
 }

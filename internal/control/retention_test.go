@@ -80,7 +80,7 @@ func TestBackupsLastFromTheDeletionOfTheirCluster(t *testing.T) {
 	w.schedule(model.BackupSchedule{Disabled: true})
 	w.skip(40 * day)
 
-	w.Done(w.s.Clusters.DeleteClusterAndVolumes(t.Context(), w.cluster))
+	w.Done(w.s.Clusters.Delete(t.Context(), w.cluster, model.ClusterDeleteOptions{Volumes: true, SkipLastBackup: true}))
 	w.Done(w.s.Tenancy.DeleteProject(t.Context(), w.Project))
 	w.skip(29 * day)
 
@@ -114,7 +114,7 @@ func TestBackupsStayInTheirTenant(t *testing.T) {
 		return err
 	}
 
-	w.Done(w.s.Clusters.DeleteClusterAndVolumes(ctx, w.cluster))
+	w.Done(w.s.Clusters.Delete(ctx, w.cluster, model.ClusterDeleteOptions{Volumes: true, SkipLastBackup: true}))
 	w.refused(use(sibling), model.CodeBackupNotFound)
 
 	w.Done(w.s.Tenancy.DeleteProject(ctx, w.Project))

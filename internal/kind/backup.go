@@ -1,9 +1,11 @@
 package kind
 
 import (
+	"slices"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // Restorer is a Kind whose clusters can be backed up and restored. Its decisions carry out
@@ -17,6 +19,9 @@ type Restorer interface {
 
 	// PlanBackup returns the node that can take a backup now, and what a restore will need.
 	PlanBackup(v View) (nodeID string, origin Origin, err error)
+
+	// BackupSteps returns the steps of the running backup for its node, as a decision would.
+	BackupSteps(v View) []plan.Step
 
 	// BackupFailure returns why the running backup cannot succeed, or nil.
 	BackupFailure(v View) *model.Error
@@ -54,4 +59,16 @@ type Origin struct {
 	Volumes map[string][]string `json:"volumes,omitempty"`
 	// Secrets are inherited by a cluster that is created from the backup.
 	Secrets map[string]Secret `json:"secrets,omitempty"`
+}
+
+// backupAttempts is how often a node may fail at a step of a backup.
+const backupAttempts = 3
+
+// BackupFailure returns the error of a backup's step that a node has tried too often, or nil.
+func BackupFailure(n Node, steps []plan.Step) *model.Error {
+	exhausted := slices.DeleteFunc(slices.Clone(steps), func(s plan.Step) bool {
+		r := n.Report.Result(s.ID)
+		return r == nil || r.Attempts < backupAttempts
+	})
+	return n.Report.Failure(n.VM.Name, plan.Plan{Steps: exhausted})
 }

@@ -81,6 +81,7 @@ type Cluster struct {
 	EndpointIP                 string                `json:"endpointIp,omitzero" file:"fixed" doc:"Floating address of its API. Default: any free one."`
 	Cold                       bool                  `json:"cold,omitzero" file:"instruction" doc:"Build the cluster even if a warm one fits."`
 	DeleteVolumes              bool                  `json:"deleteVolumes,omitzero" file:"instruction" doc:"Delete its volumes and data disks with it. Default: the project keeps them."`
+	SkipLastBackup             bool                  `json:"skipLastBackup,omitzero" file:"instruction" doc:"Do not back up the cluster before it is deleted."`
 	Access
 }
 

@@ -130,6 +130,8 @@ type Project struct {
 	Tenant string  `json:"tenant" file:"required,identifies" ref:"Tenant" doc:"Tenant that has the project."`
 	Quota  string  `json:"quota,omitzero" file:"fixed" ref:"Quota" doc:"Quota that it takes a part of. Default: the tenant's only one."`
 	Limits Amounts `json:"limits" file:"required" doc:"A limit for each key of that quota, or only subdivide.percent."`
+
+	DefaultDeletionProtection *bool `json:"defaultDeletionProtection,omitzero" file:"clears" doc:"Give new clusters, VMs and disks deletion protection."`
 	Groups
 	Access
 }

@@ -7,6 +7,8 @@ type Disk struct {
 	CapacityGB int      `json:"sizeGb" file:"required" input:"gigabytes 1..65536" doc:"Size, which can only grow."`
 	Zone       string   `json:"zone,omitzero" file:"instruction" ref:"Zone" doc:"Availability zone to create it in."`
 	Tags       []string `json:"tags,omitzero" file:"initial,unordered" input:"text" doc:"Labels for people."`
+
+	DeletionProtection *bool `json:"deletionProtection,omitzero" file:"clears" doc:"Refuse to delete or replace the disk."`
 }
 
 // Key implements Document.
@@ -35,6 +37,8 @@ type VM struct {
 	Tags           []string                 `json:"tags,omitzero" file:"unordered" input:"text" doc:"Labels for people. They can only be added."`
 	UserData       Secret                   `json:"userData,omitzero" file:"initial" doc:"Input of cloud-init, or public SSH keys."`
 	Environment    map[string]Secret        `json:"environment,omitzero" file:"initial" doc:"Variables of the init process."`
+
+	DeletionProtection *bool `json:"deletionProtection,omitzero" file:"clears" doc:"Refuse to delete or replace the VM."`
 	Access
 }
 

@@ -13,6 +13,7 @@ type ClusterAction struct {
 	Roles       []string `json:"roles,omitempty" doc:"Roles of the nodes that can run it. Default: all."`
 	Duty        string   `json:"duty,omitempty" doc:"Duty that the node must have. Default: any."`
 	NeedsNode   bool     `json:"needsNode,omitempty" doc:"Whether the user must name the node. Otherwise Pleiad can choose one."`
+	Destroys    string   `json:"destroys,omitempty" doc:"Data that the action destroys, if any."`
 }
 
 // ClusterActionSpec asks for a ClusterAction.

@@ -46,6 +46,9 @@ type ClusterBackup struct {
 	RoleCounts map[string]int    `json:"roleCounts,omitempty" doc:"Numbers of nodes that a cluster from this backup gets, except for the workers."`
 	DataDiskGB int               `json:"dataDiskGb,omitempty" doc:"Size of its data disks, unless they had the size that the type gives each role."`
 
+	Precedes           string `json:"precedes,omitempty" enum:"deletion,restore" doc:"Set if it is the last backup before its cluster was deleted or restored. It counts as scheduled."`
+	DeletionProtection bool   `json:"deletionProtection,omitempty" doc:"Refuse to delete the backup."`
+
 	Format       string `json:"format,omitempty" doc:"Extension for the name of its file, if the type states one." example:"tar.zst"`
 	BucketID     string `json:"bucketId,omitempty" doc:"Set if the file is in S3-compatible storage, and not on the servers."`
 	BaseID       string `json:"baseId,omitempty" doc:"Set if the backup is incremental: it has only the changes since this full backup."`
@@ -72,12 +75,16 @@ func (b *ClusterBackup) FileName() string { return b.Name + "." + cmp.Or(b.Forma
 type ClusterBackupCreateSpec struct {
 	Name        string `json:"name,omitempty" doc:"Default: the cluster's name and the time."`
 	Incremental bool   `json:"incremental,omitempty" doc:"Save only the changes since the last full backup. If there is no suitable one, the backup is full."`
+
+	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the backup."`
 }
 
 // ClusterRestoreOperation returns a cluster to the state in one of its backups.
 type ClusterRestoreOperation struct {
 	BackupID string `json:"backupId" minLength:"1"`
 	Time     string `json:"time,omitempty" maxLength:"64" doc:"Replay the change log after the backup up to this time, or to its end with \"latest\"." example:"2027-01-31T08:00:00Z"`
+
+	SkipLastBackup bool `json:"skipLastBackup,omitempty" doc:"Do not back up the cluster's present state first."`
 }
 
 // BackupSchedule says when a cluster is backed up. The zero value is the default schedule.
@@ -134,9 +141,11 @@ type RunningBackup struct {
 	BackupID string `json:"backupId"`
 	NodeID   string `json:"nodeId" doc:"Node that takes the backup."`
 	BaseID   string `json:"baseId,omitempty" doc:"Full backup that an incremental one builds on."`
-	// TaskID and HoldsUntil are not set for a scheduled backup.
-	TaskID     string `json:"taskId,omitempty"`
-	HoldsUntil int64  `json:"holdsUntil,omitempty" doc:"Until then, planned work on the node waits for the backup. Milliseconds since the Unix epoch."`
+	// TaskID is set if a user has asked for the backup, and HoldsUntil unless the schedule has.
+	TaskID     string   `json:"taskId,omitempty"`
+	HoldsUntil int64    `json:"holdsUntil,omitempty" doc:"Until then, planned work on the node waits for the backup. Milliseconds since the Unix epoch."`
+	Last       bool     `json:"last,omitempty" doc:"Whether the cluster's deletion or restore waits for the backup, at most until holdsUntil."`
+	Steps      []string `json:"steps,omitempty" doc:"Ids of a last backup's steps in the plan of its node."`
 }
 
 // Holds reports whether planned work on a node must wait for the backup, which may be nil.

@@ -47,6 +47,8 @@ type Disk struct {
 	Moving *DiskPlace `json:"moving,omitempty" client:"-"`
 	// Left is the previous location, until the copy there has been deleted.
 	Left *DiskPlace `json:"left,omitempty" client:"-"`
+
+	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the disk."`
 	// Deleting is set when the disk must be deleted.
 	Deleting   bool        `json:"deleting,omitempty"`
 	Error      *Error      `json:"error,omitempty"`
@@ -127,6 +129,8 @@ type DiskCreateSpec struct {
 	CapacityGB int            `json:"capacityGb" minimum:"1" maximum:"65536"`
 	Tags       []string       `json:"tags,omitempty" maxItems:"100"`
 	Affinities []LocalitySpec `json:"affinities,omitempty" maxItems:"100" doc:"Place the disk on the host of this vm, or on this datastore, host or availabilityZone."`
+
+	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the disk."`
 }
 
 // MaxDiskGB is the largest capacity of a disk.

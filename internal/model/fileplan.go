@@ -93,6 +93,9 @@ type PlanStep struct {
 	Effect      Effect       `json:"effect" enum:"inPlace,create,delete,restart,rollingReplacement,dataLoss"`
 	Nodes       int          `json:"nodes,omitempty" doc:"Number of nodes that are restarted or replaced."`
 	Differences []Difference `json:"differences,omitempty" doc:"Those that the step removes."`
+
+	Losses []Loss   `json:"losses,omitempty" doc:"What the step destroys. Only a plan has it."`
+	Notes  []string `json:"notes,omitempty" doc:"Sentences on what stays, and on the age of the last backup."`
 }
 
 // Effect is what the users of an object notice of a step.

@@ -72,6 +72,8 @@ type Project struct {
 	ResourceTicket ProjectTicket   `json:"resourceTicket"`
 	SecurityGroups []SecurityGroup `json:"securityGroups,omitempty" doc:"The tenant's groups are inherited."`
 	RoleBindings   []RoleBinding   `json:"roleBindings,omitempty"`
+
+	DefaultDeletionProtection bool `json:"defaultDeletionProtection,omitempty" doc:"Whether new clusters, VMs and disks get deletion protection."`
 	// WarmFor is set in the project of a warm pool. It is the tenant that the pool serves. A pool
 	// for all tenants has its own id here, so placement treats it as one more tenant.
 	WarmFor string `json:"warmFor,omitempty" client:"-"`

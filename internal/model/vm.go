@@ -60,6 +60,8 @@ type VM struct {
 	WasSpare bool `json:"wasSpare,omitempty" client:"-"`
 	// GaveWay is set in a spare that is being deleted, and whose capacity is already someone else's.
 	GaveWay bool `json:"gaveWay,omitempty" client:"-"`
+
+	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the VM."`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	// Hardened is the value that Cluster.Hardened had when the node was created.
@@ -205,6 +207,8 @@ type VMCreateSpec struct {
 
 	AntiAffinities []LocalitySpec `json:"antiAffinities,omitempty" maxItems:"100" doc:"Do not place the VM on the host of this vm, on this host, or in this availabilityZone."`
 	UserData       string         `json:"userData,omitempty" maxLength:"65536" doc:"User data for cloud-init in the image, as text or as gzip in base64, or public SSH keys. Not returned."`
+
+	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the VM."`
 }
 
 // AttachedDiskCreateSpec is a disk that is created and deleted with its VM.

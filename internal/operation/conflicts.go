@@ -57,7 +57,7 @@ var conflicts = func() map[Class][]Verdict {
 		Restart:    {no, no, no, no, no, no, run, wait, wait, end, wait},
 		Action:     {no, no, no, no, no, no, run, end, end, end, wait},
 		Check:      {end, end, end, run, run, no, run, end, end, end, run},
-		Backup:     {wait, wait, wait, wait, run, run, no, end, wait, end, wait},
+		Backup:     {wait, wait, wait, wait, run, run, no, wait, wait, wait, wait},
 		Restore:    {no, no, no, no, no, no, no, end, no, end, wait},
 		Resume:     {no, no, no, no, no, no, wait, end, no, end, wait},
 		Undo:       {end, end, no, no, no, no, wait, end, no, end, wait},

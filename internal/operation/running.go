@@ -25,6 +25,10 @@ func Running(cl *model.Cluster, task *model.Task) []model.ClusterOperation {
 	if b := cl.Backup; b != nil && b.HoldsUntil != 0 {
 		l.add(model.OpCreateBackup, b.TaskID, "")
 	}
+	if cl.AwaitsLastBackup() && task != nil {
+		l[0].WaitsFor = Named(model.OpCreateBackup).Title
+		return l
+	}
 	if cl.State == model.ClusterPendingDelete {
 		return l
 	}

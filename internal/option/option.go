@@ -3,7 +3,8 @@
 // A field there has these tags:
 //
 //   - json: its name in the API and in documents.
-//   - input: its input.Rule. syntax, if any, names a further check in this package. A text also has the API's maxLength.
+//   - input: its input.Rule, unless it is a switch. syntax, if any, names a further check in this package.
+//     A text also has the API's maxLength.
 //   - needs: "dataDisks" if only types with data disks have it.
 //   - flag: the name of its flag, and the word of its doc that stands for its value.
 //   - title and doc: its label, and a sentence about it.
@@ -45,7 +46,10 @@ var All = declared()
 
 func declared() (all []Option) {
 	for f := range reflect.TypeFor[model.ClusterOptions]().Fields() {
-		o := Option{field: f, rule: input.MustRule(f.Tag.Get("input"))}
+		o := Option{field: f}
+		if !o.IsSwitch() {
+			o.rule = input.MustRule(f.Tag.Get("input"))
+		}
 		o.Name, _, _ = strings.Cut(f.Tag.Get("json"), ",")
 		o.Flag, o.Placeholder, _ = strings.Cut(f.Tag.Get("flag"), " ")
 		o.Title, o.Description, o.Type = f.Tag.Get("title"), f.Tag.Get("doc"), "string"
@@ -53,6 +57,9 @@ func declared() (all []Option) {
 
 		if o.IsNumber() {
 			o.Type = "integer"
+		}
+		if o.IsSwitch() {
+			o.Type = "boolean"
 		}
 		if o.rule.Type == input.TypeGigabytes {
 			o.Unit = "GB"
@@ -62,8 +69,11 @@ func declared() (all []Option) {
 	return all
 }
 
-// IsNumber reports whether the option is an int. Otherwise it is a string.
+// IsNumber reports whether the option is an int.
 func (o Option) IsNumber() bool { return o.field.Type.Kind() == reflect.Int }
+
+// IsSwitch reports whether the option is a bool.
+func (o Option) IsSwitch() bool { return o.field.Type.Kind() == reflect.Bool }
 
 func (o Option) suits(k model.ClusterKind) bool {
 	return o.field.Tag.Get("needs") != "dataDisks" || k.HasDataDisks()
@@ -86,13 +96,17 @@ func (o Option) in(object any) reflect.Value {
 
 // Text returns the option's value in a cluster with its unit, or "" if it is off.
 func (o Option) Text(cluster any) string {
-	if value := o.in(cluster); !value.IsZero() {
-		return strings.TrimSpace(fmt.Sprint(value, " ", o.Unit))
+	value := o.in(cluster)
+	switch {
+	case value.IsZero():
+		return ""
+	case o.IsSwitch():
+		return "on"
 	}
-	return ""
+	return strings.TrimSpace(fmt.Sprint(value, " ", o.Unit))
 }
 
-// Set puts an int or a string into the request that a pointer points to.
+// Set puts an int, a string or a bool into the request that a pointer points to.
 func (o Option) Set(request, value any) {
 	field := o.in(request)
 	if field.Kind() == reflect.Pointer {
@@ -123,6 +137,9 @@ func (o Option) check(k model.ClusterKind, value any) (any, error) {
 	if !o.suits(k) {
 		return nil, model.Errorf(model.CodeUnsupported, "%s: clusters of type %s have no data disks", o.Name, k.Type).WithAction("omit it")
 	}
+	if o.IsSwitch() {
+		return value, nil
+	}
 
 	text := strings.TrimSpace(fmt.Sprint(value))
 	_, err := o.rule.Read(text)
@@ -141,8 +158,11 @@ func (o Option) check(k model.ClusterKind, value any) (any, error) {
 
 // Off is the value that turns the option off, as users type it.
 func (o Option) Off() string {
-	if o.IsNumber() {
+	switch {
+	case o.IsNumber():
 		return "0"
+	case o.IsSwitch():
+		return "false"
 	}
 	return `""`
 }

@@ -11,7 +11,8 @@ var database = model.ClusterKind{Type: "DB", Roles: []model.NodeRole{{Name: "ser
 
 func TestDeclarationsAreComplete(t *testing.T) {
 	for _, o := range All {
-		if o.Flag == "" || o.Placeholder == "" || o.Title == "" || !strings.HasSuffix(o.Description, ".") || o.Maximum == 0 {
+		describesValue := o.IsSwitch() || o.Placeholder != "" && o.Maximum != 0
+		if o.Flag == "" || o.Title == "" || !strings.HasSuffix(o.Description, ".") || !describesValue {
 			t.Errorf("got %+v, want a flag with a placeholder, a title, a sentence and a limit", o)
 		}
 		if name := o.field.Tag.Get("syntax"); name != "" && syntaxes[name] == nil {

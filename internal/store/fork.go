@@ -25,7 +25,7 @@ func (s *Store) Fork() *Store {
 	copied := newCache()
 	copied.tables = newTables()
 	copied.advance(objects, inUse{}, rev)
-	return &Store{log: s.log, cache: copied, fork: &fork{cache: copied}}
+	return &Store{log: s.log, cache: copied, fork: &fork{cache: copied, upgraded: s.Upgraded}}
 }
 
 // export returns the selected objects at one revision. It shares their values, which nobody modifies.
@@ -46,6 +46,8 @@ func (c *cache) export(selected func(object any) bool) (objects []change, rev in
 type fork struct {
 	mu    sync.Mutex
 	cache *cache
+	// upgraded is that of the original.
+	upgraded func(context.Context) (bool, error)
 }
 
 func (f *fork) update(ctx context.Context, fn func(*Tx) error) (Revision, error) {

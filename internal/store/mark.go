@@ -184,6 +184,10 @@ func (g *releaseGuard) run() {
 
 // Upgraded reports whether no server of an older release can use the store any more.
 func (s *Store) Upgraded(ctx context.Context) (bool, error) {
+	if s.fork != nil {
+		return s.fork.upgraded(ctx)
+	}
+
 	c, err := s.guard.count(ctx)
 	return c.marked == s.guard.release, err
 }

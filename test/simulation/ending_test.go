@@ -32,6 +32,7 @@ func finish(w *world) {
 	}
 
 	if !isSettled(w) && isBeyondRepair(w) {
+		_ = send(w, "pleiad cluster unprotect db")
 		_ = send(w, "pleiad cluster delete db") // it may be under way
 		w.wait(patience, isSettled)
 	}

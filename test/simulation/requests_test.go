@@ -40,6 +40,8 @@ var requests = []request{
 	{model.OpEnterMaintenance, "host enter-maintenance", chooseHost, evacuate},
 	{"EXIT_MAINTENANCE_MODE", "host exit-maintenance", among(hosts...), returnHost},
 	{model.OpCancel, "task cancel", chooseTask, cancel},
+	{model.OpUpdateCluster, "cluster protect db", nil, protect(true)},
+	{model.OpUpdateCluster, "cluster unprotect db", nil, protect(false)},
 	{model.OpDeleteCluster, "cluster delete db", nil, deleteCluster},
 }
 
@@ -221,5 +223,13 @@ func cancel(ctx context.Context, w *world, args []string) (*model.Task, error) {
 }
 
 func deleteCluster(ctx context.Context, w *world, _ []string) (*model.Task, error) {
-	return w.Clusters.DeleteCluster(ctx, w.clusterID)
+	return w.Clusters.Delete(ctx, w.clusterID, model.ClusterDeleteOptions{})
+}
+
+func protect(on bool) func(context.Context, *world, []string) (*model.Task, error) {
+	return func(ctx context.Context, w *world, _ []string) (*model.Task, error) {
+		var spec model.ClusterUpdateSpec
+		spec.DeletionProtection = &on
+		return w.Clusters.UpdateCluster(ctx, w.clusterID, spec)
+	}
 }

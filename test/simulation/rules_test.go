@@ -20,6 +20,7 @@ const (
 	ruleTask      = "task"
 	ruleProgress  = "progress"
 	ruleOutcome   = "outcome"
+	ruleLoss      = "loss"
 	ruleAudit     = "audit"
 	rulePanic     = "panic"
 )
@@ -34,6 +35,8 @@ type ledger struct {
 	accepted []accepted
 	// destroyed is set if a fault has taken the last copy of a write.
 	destroyed bool
+	// announced has the ids of the objects whose loss a preview has named.
+	announced []string
 }
 
 // accepted is a request that has a task.
@@ -41,6 +44,9 @@ type accepted struct {
 	line string
 	// task is the last record that the store had.
 	task *model.Task
+	// acknowledged and wasSettled describe the cluster at the time of the request.
+	acknowledged *write
+	wasSettled   bool
 }
 
 func openTasks(w *world) (open []*model.Task) {
@@ -73,6 +79,7 @@ func isStored(w *world, entry *write) bool {
 // checkMove applies the rules that hold after each move.
 func checkMove(w *world, before quorum) {
 	checkTasks(w)
+	checkLosses(w)
 	if discardsData(w) {
 		return
 	}
@@ -149,6 +156,9 @@ func checkTasks(w *world) {
 		w.accepted[i].task = t
 		if t.State == model.TaskError && !w.harmed && !w.delayed && !isExcused(w, a.line, t) {
 			fail(ruleTask, "%q has failed without a fault: %s", a.line, controltest.Describe(t))
+		}
+		if t.State == model.TaskCompleted {
+			checkLastBackup(w, w.accepted[i])
 		}
 	}
 }

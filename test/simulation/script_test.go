@@ -75,7 +75,7 @@ func create(w *world, line string, voters, workers int) {
 	task := must(w.Clusters.CreateCluster(context.Background(), w.in.Project, model.ClusterCreateSpec{
 		Name: clusterName, Type: w.profile.clusterType, ImageID: w.imageID(images[0]), ControlPlaneCount: &voters, WorkerCount: &workers,
 	}))
-	w.clusterID, w.accepted = task.Entity.ID, []accepted{{line, task}}
+	w.clusterID, w.accepted = task.Entity.ID, []accepted{{line: line, task: task}}
 }
 
 // play carries out one line. The error is the refusal of a request.
@@ -139,12 +139,14 @@ func send(w *world, line string) (err error) {
 
 	w.move(func() {
 		before := w.store.Revision()
-		var task *model.Task
-		task, err = requests[i].send(context.Background(), w, args)
+		ctx, preview := w.Losses.Watch(context.Background())
+		a := accepted{line: line, acknowledged: w.acknowledged, wasSettled: w.cluster() != nil && isSettled(w)}
+		a.task, err = requests[i].send(ctx, w, args)
 
 		switch {
 		case err == nil:
-			w.accepted = append(w.accepted, accepted{line, task})
+			w.accepted = append(w.accepted, a)
+			w.announce(preview)
 			check(w.Ledger.Refresh())
 		case model.AsError(err).Code == model.CodeInternalError:
 			fail(ruleRefusal, "%q has an internal error: %v", line, err)

@@ -69,6 +69,22 @@ func TestReplacementKeepsTheVolumesThatItPromises(t *testing.T) {
 	s.checkDiskStays(disk)
 }
 
+func TestProtectionFailsThePlan(t *testing.T) {
+	s := newTeam(t)
+	const refusal = "has deletion protection"
+	s.edit("team.tf", "delete_volumes = true", "delete_volumes = true\ndeletion_protection = true")
+	s.Run(0, "apply -auto-approve", inPlace)
+
+	s.Run(1, "destroy -auto-approve", refusal, "!Destroying")
+	s.Run(1, "apply -auto-approve -replace pleiad_cluster.orders", refusal, "!Destroying")
+	s.edit("team.tf", "deletion_protection = true", "deletion_protection = false\ndisk_size_gb = 20")
+	s.Run(1, "apply -auto-approve", refusal, "!Destroying")
+
+	s.edit("team.tf", "\ndisk_size_gb = 20", "")
+	s.Run(0, "apply -auto-approve", inPlace)
+	s.Run(0, "destroy -auto-approve", "Destroys 1 data disk", "2 destroyed")
+}
+
 func TestReplacementNeedsAFreeName(t *testing.T) {
 	s := newTeam(t)
 	s.applyFiles("others", `{kind: Cluster, name: taken, project: acme/web, type: db, flavor: small}`)

@@ -17,7 +17,7 @@ refusals:
   - {setting: maxMemory, when: gt .Settings.maxMemory .Node.MemoryMB, message: "it has only {{.Node.MemoryMB}} MB"}
 
 actions:
-  - {name: purge-queues, description: Delete all <messages> of a broker., roles: [broker], needsNode: true, script: queuectl purge}
+  - {name: purge-queues, description: Delete all <messages> of a broker., roles: [broker], needsNode: true, destroys: all messages, script: queuectl purge}
 
 defaults:
   reload: queuectl reload

@@ -67,6 +67,19 @@ export const t = {
     projects: (n: number) => count(n, "project"),
     vms: (n: number) => count(n, "VM"),
   },
+  losses: {
+    title: (project?: string) => `This destroys${project ? `, in project ${project}` : ""}:`,
+    more: (n: number) => `The same applies to ${n} more.`,
+    agree: "Destroy this data",
+    skipBackup: "Skip the last backup",
+  },
+  deletionProtection: {
+    title: "Deletion protection",
+    hint: "Nobody can delete it until an owner turns this off",
+    protect: "Protect",
+    unprotect: "Unprotect",
+    projectDefault: "Protect new clusters, VMs and disks",
+  },
   selection: {
     select: (name: string) => `Select ${name}`,
     all: "Select all",

@@ -13,6 +13,7 @@ import kinds from "./scenarios/kinds";
 import lists from "./scenarios/lists";
 import machines from "./scenarios/machines";
 import manual from "./scenarios/manual";
+import mistakes from "./scenarios/mistakes";
 import navigation from "./scenarios/navigation";
 import nodes from "./scenarios/nodes";
 import operations from "./scenarios/operations";
@@ -35,6 +36,7 @@ const lanes: Record<string, Scenario[]> = {
     accounts,
     health,
     files,
+    mistakes,
   ].flat(),
   "clusters and other resources": [
     clusters,

@@ -10,10 +10,13 @@ var extras = []string{
 
 	// Values of fields. One constant stands for its group.
 	"AddOnPending", "ClientDir", "FlavorVM", "MachineDriver", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
+	"OptionBackup", "PrecedesDeletion", "StepLastBackup",
 
 	"BackupSchedule.Interval", "BackupSchedule.Kept",
 	"Cluster.AddOn", "Cluster.LogRetention", "Cluster.NodeDiskGB", "Cluster.Pool",
+	"ChangePreview.LosesData",
 	"ClusterBackup.FileName",
+	"ClusterDeleteOptions.Query",
 	"ClusterKind.Has", "ClusterKind.Role", "ClusterKind.RoleIn", "ClusterKind.Setting", "ClusterKind.firstRole",
 	"ClusterTypeOf",
 	"Code.Status",

@@ -25,6 +25,17 @@ func Step(s types.PlanStep) string {
 	return s.Summary
 }
 
+// Losses returns a line for each thing that a request destroys, and for each of the server's notes.
+func Losses(losses []types.Loss, notes []string) (lines []string) {
+	for _, l := range losses {
+		lines = append(lines, "Destroys "+OneLine(l.Text)+".")
+	}
+	for _, note := range notes {
+		lines = append(lines, OneLine(note))
+	}
+	return lines
+}
+
 // Difference returns a line such as "workers: 2 -> 3".
 func Difference(d types.Difference) string {
 	value := func(text string) string { return cmp.Or(model.ClipBytes(text, 200), "(none)") }

@@ -33,6 +33,7 @@ type actionSpec struct {
 	Duty        string   `yaml:"duty"`
 	Becomes     string   `yaml:"becomes"`
 	NeedsNode   bool     `yaml:"needsNode"`
+	Destroys    string   `yaml:"destroys" input:"text ..255"`
 	Script      *script  `yaml:"script"`
 
 	// Pleiad's own actions have these in place of a script. One of the steps is the command stepAction.

@@ -51,7 +51,9 @@ func (k *Kind) Describe() model.ClusterKind {
 	d := model.ClusterKind{Type: s.Type, Title: s.Title, Description: s.Description, Settings: s.Settings, Example: s.Access.Example}
 	d.LoginRoles = s.Access.LoginRoles
 	for _, a := range s.Actions {
-		d.Actions = append(d.Actions, model.ClusterAction{Name: a.Name, Description: a.Description, Roles: a.Roles, Duty: a.Duty, NeedsNode: a.NeedsNode})
+		d.Actions = append(d.Actions, model.ClusterAction{
+			Name: a.Name, Description: a.Description, Roles: a.Roles, Duty: a.Duty, NeedsNode: a.NeedsNode, Destroys: a.Destroys,
+		})
 	}
 	for _, r := range s.Roles {
 		described := model.NodeRole{Name: r.Name, Description: r.Description, Group: r.Group, Counts: r.Counts, DefaultCount: *r.Count, Untested: r.Untested}

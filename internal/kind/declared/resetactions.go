@@ -21,7 +21,8 @@ func resetActions(s *spec) []actionSpec {
 		{Name: "start-over", Description: "Set a node's files aside, and copy the data from the other nodes.",
 			Roles: roles, NeedsNode: true, steps: startOverSteps, obstacle: startOverObstacle},
 		{Name: "delete-old-files", Description: "Delete the files that a node has set aside when it started over. You cannot undo it.",
-			Roles: roles, NeedsNode: true, steps: deleteOldFilesSteps, obstacle: deleteOldFilesObstacle},
+			Destroys: "the files that were set aside",
+			Roles:    roles, NeedsNode: true, steps: deleteOldFilesSteps, obstacle: deleteOldFilesObstacle},
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 )
 
 // restorer answers the controller's questions about the backups of a kind.
@@ -38,6 +39,12 @@ func (r restorer) PlanBackup(v kind.View) (string, kind.Origin, error) {
 		}
 	}
 	return id, origin, nil
+}
+
+// BackupSteps implements kind.Restorer.
+func (r restorer) BackupSteps(v kind.View) []plan.Step {
+	c := newCluster(r.kind, &v)
+	return c.Control.BackupSteps(c.backupSteps)
 }
 
 // BackupFailure gives up after a few attempts, or if the node is gone.

@@ -69,6 +69,11 @@ func volumesOf(vm *model.VM) (ids []string) {
 	return ids
 }
 
+// BackupSteps implements kind.Restorer.
+func (Kind) BackupSteps(v kind.View) []plan.Step {
+	return newCluster(&v).Control.BackupSteps(func(n *node) []plan.Step { return backupSteps(v.Cluster, n) })
+}
+
 // BackupFailure gives up after a few attempts, or if the node is gone.
 func (Kind) BackupFailure(v kind.View) *model.Error {
 	return newCluster(&v).Control.BackupFailure(func(n *node) []plan.Step { return backupSteps(v.Cluster, n) })

@@ -1,13 +1,11 @@
 package lifecycle
 
 import (
-	"slices"
-
+	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
-
-const backupAttempts = 3
 
 // BackupNode returns the id of the node that takes a backup now. That is the leader, if it is able to.
 func (c *Cluster) BackupNode(able func(*Node) bool) (string, error) {
@@ -19,6 +17,20 @@ func (c *Cluster) BackupNode(able func(*Node) bool) (string, error) {
 	return c.Control.Leader.Node.VM.ID, nil
 }
 
+// BackupSteps returns the steps of the running backup in the form that its node's agent accepts. stepsOf is as for BackupFailure.
+func (g *Group) BackupSteps(stepsOf func(*Node) []plan.Step) []plan.Step {
+	for _, n := range g.Nodes {
+		steps := stepsOf(n)
+		if steps != nil && n.Node.Report.HasLanes() {
+			return nodestate.InLane(nodestate.LaneBackup, steps...)
+		}
+		if steps != nil {
+			return steps
+		}
+	}
+	return nil
+}
+
 // BackupFailure returns why the running backup cannot succeed, or nil. stepsOf returns its steps for
 // the node that takes it, and nil for the others.
 func (g *Group) BackupFailure(stepsOf func(*Node) []plan.Step) *model.Error {
@@ -27,11 +39,7 @@ func (g *Group) BackupFailure(stepsOf func(*Node) []plan.Step) *model.Error {
 		if steps == nil || n.absent() {
 			continue
 		}
-		steps = slices.DeleteFunc(steps, func(s plan.Step) bool {
-			r := n.Node.Report.Result(s.ID)
-			return r == nil || r.Attempts < backupAttempts
-		})
-		return n.Node.Report.Failure(n.Spec.Name, plan.Plan{Steps: steps})
+		return kind.BackupFailure(*n.Node, steps)
 	}
 	return model.Errorf(model.CodeNodeNotReporting, "the node that was taking the backup is gone").WithAction("try again")
 }

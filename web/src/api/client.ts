@@ -39,11 +39,13 @@ export const api = createClient<paths>({
     let response = await send();
     // Browsers abort requests when the network changes. Only reads are safe to repeat.
     if (request.method === "GET") response ??= await send();
-    else writes.value++;
+    else if (!request.url.endsWith("/v1/previews")) writes.value++;
     if (response?.ok) return response;
     throw new ApiError((await response?.json().catch(() => undefined)) ?? t.unreachable);
   },
 });
+
+export type Api = typeof api;
 
 /** answer returns the body of a request's response. */
 export async function answer<T>(request: Promise<{ data?: T }>): Promise<T> {

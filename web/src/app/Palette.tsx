@@ -5,7 +5,7 @@ import type { Live } from "../api/collection";
 import { projectName, type VM } from "../api/store";
 import { signOut } from "../api/stream";
 import { search, sortBy } from "../lists";
-import { auditSection } from "../pages/Audit";
+import { auditSection } from "../pages/auditSection";
 import { overview } from "../pages/Overview";
 import { taskSection } from "../pages/Tasks";
 import { navigate } from "../router";

@@ -4,7 +4,7 @@ import { canOnSystem, connection, session } from "../api/stream";
 import { CreateCluster } from "../pages/clusters/Create";
 import { AddHost } from "../pages/hosts/AddHost";
 import { Overview } from "../pages/Overview";
-import { settingsPage } from "../pages/settings/Settings";
+import { settingsPage } from "../pages/settings/page";
 import { NotFound } from "../parts/section";
 import { path } from "../router";
 import { t } from "../text";

@@ -1,5 +1,5 @@
 import { accountPage } from "../pages/account/Account";
-import { auditSection } from "../pages/Audit";
+import { auditSection } from "../pages/auditSection";
 import { backupSection } from "../pages/Backups";
 import { clusterSection } from "../pages/clusters/Clusters";
 import { diskSection } from "../pages/Disks";
@@ -8,7 +8,7 @@ import { hostSection } from "../pages/hosts/Hosts";
 import { imageSection } from "../pages/Images";
 import { orphanSection } from "../pages/Orphans";
 import { replicaSection } from "../pages/Replicas";
-import { settingsPage } from "../pages/settings/Settings";
+import { settingsPage } from "../pages/settings/page";
 import { setupPage } from "../pages/setup/Setup";
 import { subnetSection } from "../pages/Subnets";
 import { taskSection } from "../pages/Tasks";

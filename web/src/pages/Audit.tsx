@@ -1,13 +1,12 @@
-import { Download, ScrollText } from "lucide-preact";
+import { Download } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { allPages, answer, api, nextPage, on, type Schema } from "../api/client";
 import { auditEntries, replicas, tasks, type AuditEntry } from "../api/store";
-import { canOnSystem } from "../api/stream";
 import { dateTime, term } from "../format";
 import { sortBy } from "../lists";
 import { factsFrom, optional, secondary, stateColumn } from "../parts/columns";
 import { entityLink, linkTo } from "../parts/links";
-import { NotFound, Nothing, section, type Section } from "../parts/section";
+import { NotFound, Nothing } from "../parts/section";
 import { param, setParam } from "../router";
 import { t } from "../text";
 import { Actions } from "../ui/Actions";
@@ -18,15 +17,7 @@ import { Facts, Loading, Page, Tabs } from "../ui/Page";
 import { save } from "../ui/save";
 import { FilterTable, type Column } from "../ui/Table";
 import { useAsync } from "../ui/useAsync";
-
-export const auditSection: Section<AuditEntry> = section({
-  ...t.audit,
-  icon: ScrollText,
-  collection: auditEntries,
-  allowed: () => canOnSystem("audit"),
-  List: AuditLog,
-  Detail: EntryPage,
-});
+import { auditSection } from "./auditSection";
 
 const outcome = (entry: AuditEntry) => (entry.status < 400 ? "OK" : entry.status < 500 ? "REFUSED" : "ERROR");
 
@@ -59,7 +50,7 @@ const columns: Column<AuditEntry>[] = [
   ),
 ];
 
-function AuditLog() {
+export function AuditLog() {
   const recent = sortBy(auditEntries.all, (entry) => -(entry.createdTime ?? 0));
   return (
     <Page title={t.audit.title} summary={t.audit.summary}>
@@ -151,7 +142,7 @@ function AuditSearch() {
   );
 }
 
-function EntryPage({ id }: { id: string }) {
+export function AuditEntryPage({ id }: { id: string }) {
   const { value: entry, problem } = useAsync(() => answer(api.GET("/v1/audit/{id}", on({ id }))), [id]);
   if (!entry) return problem ? <NotFound back={auditEntries.path} /> : <Loading />;
   return (

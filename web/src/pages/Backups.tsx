@@ -1,11 +1,11 @@
 import { Archive, ArchiveRestore, Download } from "lucide-preact";
-import { useState } from "preact/hooks";
 import { api, on, type Schema } from "../api/client";
 import { can } from "../api/collection";
 import { has, kindOf } from "../api/kinds";
 import { backups, backupsOf, clusters, projects, type Backup, type Cluster } from "../api/store";
 import { bytes, dateTime } from "../format";
 import { sortBy } from "../lists";
+import { ChangeDialog, type Change } from "../parts/ChangeDialog";
 import {
   commonFacts,
   createdColumn,
@@ -17,12 +17,20 @@ import {
 } from "../parts/columns";
 import { NumberInput } from "../parts/fields";
 import { linkTo } from "../parts/links";
-import { deleteAction, detail, ListPage, Nothing, section, type Section } from "../parts/section";
+import {
+  deleteAction,
+  detail,
+  ListPage,
+  Nothing,
+  protectAction,
+  section,
+  type Section,
+} from "../parts/section";
 import { software } from "../parts/tables";
 import { t } from "../text";
 import { Actions, type Action } from "../ui/Actions";
-import { FormDialog, openDialog } from "../ui/Dialog";
-import { Checkbox, type Values } from "../ui/Form";
+import { openDialog } from "../ui/Dialog";
+import { Checkbox } from "../ui/Form";
 import { Facts, Page } from "../ui/Page";
 import { download } from "../ui/save";
 import { Table, type Column } from "../ui/Table";
@@ -84,7 +92,8 @@ function backupActions(backup: Backup): Action[] {
       when: usable,
       run: () => download(backup.name, `/v1/backups/${backup.id}/content`),
     },
-    deleteAction(backup, t.backup.deleteHelp, () => api.DELETE("/v1/backups/{id}", on(backup))),
+    ...(usable ? [protectAction(backup, "backups")] : []),
+    deleteAction(backup, t.backup.deleteHelp, (api) => api.DELETE("/v1/backups/{id}", on(backup))),
   ];
 }
 
@@ -169,8 +178,7 @@ export function ClusterBackups({ cluster }: { cluster: Cluster }) {
 
 function Schedule({ cluster }: { cluster: Cluster }) {
   const { disabled, intervalMinutes, keep, retentionMinutes } = scheduleOf(cluster);
-  const [shortens, setShortens] = useState(false);
-  const send = (values: Values) =>
+  const change: Change = (api, values) =>
     api.PUT("/v1/clusters/{id}/backup_schedule", {
       ...on(cluster),
       body: {
@@ -181,12 +189,7 @@ function Schedule({ cluster }: { cluster: Cluster }) {
       },
     });
   return (
-    <FormDialog
-      title={t.backup.changeSchedule}
-      verb={t.save}
-      destroys={shortens ? cluster.name : undefined}
-      send={send}
-    >
+    <ChangeDialog title={t.backup.changeSchedule} verb={t.save} change={change}>
       <Checkbox label={t.backup.enabled} name="enabled" defaultChecked={!disabled} />
       <div class="columns">
         <NumberInput label={t.backup.interval} name="interval" min={5} initial={intervalMinutes} />
@@ -195,15 +198,14 @@ function Schedule({ cluster }: { cluster: Cluster }) {
       {hasChangeLog(cluster) && (
         <NumberInput
           label={t.backup.retention}
-          hint={shortens ? t.backup.shorterRetention : t.backup.retentionHint}
+          hint={t.backup.retentionHint}
           name="retention"
           min={5}
           required={false}
           initial={retentionMinutes}
           placeholder={String(retentionOf(cluster))}
-          onValue={(minutes) => setShortens(minutes !== "" && Number(minutes) < retentionOf(cluster))}
         />
       )}
-    </FormDialog>
+    </ChangeDialog>
   );
 }

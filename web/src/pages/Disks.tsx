@@ -9,7 +9,15 @@ import { Conditions } from "../parts/Conditions";
 import { flavorOptions, NameInput, NumberInput, optionsOf, projectOptions } from "../parts/fields";
 import { linkTo } from "../parts/links";
 import { Activity, useTasks } from "../parts/Progress";
-import { deleteAction, detail, ListPage, section, showCreated, type Section } from "../parts/section";
+import {
+  deleteAction,
+  detail,
+  ListPage,
+  protectAction,
+  section,
+  showCreated,
+  type Section,
+} from "../parts/section";
 import { diskColumns } from "../parts/tables";
 import { navigate } from "../router";
 import { t } from "../text";
@@ -35,7 +43,8 @@ export const diskSection: Section<Schema["Disk"]> = section({
 });
 
 function diskActions(disk: Disk): Action[] {
-  if (disk.clusterId) return [];
+  const protection = protectAction(disk, "disks");
+  if (disk.clusterId) return disk.nodeId ? [] : [protection];
   const vm = vms.get(disk.vms[0]);
   const exists = disk.state === "ATTACHED" || disk.state === "DETACHED";
   return [
@@ -69,7 +78,8 @@ function diskActions(disk: Disk): Action[] {
       when: can("use", disk) && Boolean(disk.protected) && disk.vms.length === 0,
       run: () => openDialog(<EndProtection disk={disk} />),
     },
-    deleteAction(disk, t.disk.deleteHelp, () => api.DELETE("/v1/disks/{id}", on(disk)), {
+    protection,
+    deleteAction(disk, t.disk.deleteHelp, (api) => api.DELETE("/v1/disks/{id}", on(disk)), {
       when: disk.vms.length === 0,
     }),
   ];

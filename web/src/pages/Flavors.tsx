@@ -1,5 +1,5 @@
 import { Cpu, Plus } from "lucide-preact";
-import { api, on, type Schema } from "../api/client";
+import { on, type Schema } from "../api/client";
 import { flavors, vms, type Flavor } from "../api/store";
 import { canOnSystem } from "../api/stream";
 import { amount, resourceName, sentence, term } from "../format";
@@ -41,7 +41,7 @@ const columns: Column<Flavor>[] = [
 const vmsOf = (flavor: Flavor) => vms.all.filter((vm) => flavor.kind === "vm" && vm.flavor === flavor.name);
 
 const flavorActions = (flavor: Flavor) => [
-  deleteAction(flavor, t.flavor.deleteHelp, () => api.DELETE("/v1/flavors/{id}", on(flavor)), {
+  deleteAction(flavor, t.flavor.deleteHelp, (api) => api.DELETE("/v1/flavors/{id}", on(flavor)), {
     blocker: stillHas(flavor, { vms: vmsOf(flavor) }),
   }),
 ];

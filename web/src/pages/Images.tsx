@@ -1,5 +1,5 @@
 import { Disc3, Download, Upload } from "lucide-preact";
-import { api, on, type Schema } from "../api/client";
+import { on, type Schema } from "../api/client";
 import { images, vms, type Image } from "../api/store";
 import { canOnSystem } from "../api/stream";
 import { upload } from "../api/upload";
@@ -77,7 +77,7 @@ function imageActions(image: Image): Action[] {
       when: Boolean(image.hasSbom),
       run: () => download(`${image.name}.cdx.json`, `/v1/images/${image.id}/sbom`),
     },
-    deleteAction(image, t.image.deleteHelp, () => api.DELETE("/v1/images/{id}", on(image)), {
+    deleteAction(image, t.image.deleteHelp, (api) => api.DELETE("/v1/images/{id}", on(image)), {
       blocker: stillHas(image, { vms: vmsOf(image) }),
     }),
   ];

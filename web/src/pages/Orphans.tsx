@@ -1,5 +1,5 @@
 import { Ghost } from "lucide-preact";
-import { api, on, type Schema } from "../api/client";
+import { on, type Schema } from "../api/client";
 import { orphans, type Orphan } from "../api/store";
 import { canOnSystem } from "../api/stream";
 import { term } from "../format";
@@ -34,7 +34,9 @@ const columns: Column<Orphan>[] = [
 ];
 
 function OrphanPage({ of: orphan }: { of: Orphan }) {
-  const remove = deleteAction(orphan, t.orphan.deleteHelp, () => api.DELETE("/v1/orphans/{id}", on(orphan)));
+  const remove = deleteAction(orphan, t.orphan.deleteHelp, (api) =>
+    api.DELETE("/v1/orphans/{id}", on(orphan)),
+  );
   return (
     <Page title={orphan.name} parent={orphanSection} actions={[remove]}>
       <ProblemNotice problem={orphan.error} />

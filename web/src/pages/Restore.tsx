@@ -1,15 +1,16 @@
 import { History } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { api, on } from "../api/client";
+import { api, on, type Api } from "../api/client";
 import { can } from "../api/collection";
 import { backupsOf, clusters, projects, tenants, type Backup } from "../api/store";
 import { dateTime } from "../format";
 import { sortBy } from "../lists";
+import { ChangeDialog, Losses, type Change } from "../parts/ChangeDialog";
 import { navigate } from "../router";
 import { t } from "../text";
 import type { Action } from "../ui/Actions";
 import { FormDialog, openDialog } from "../ui/Dialog";
-import { Input, Select, type Values } from "../ui/Form";
+import { Checkbox, Input, Select, type Values } from "../ui/Form";
 import { createClusterAction } from "./clusters/Create";
 
 export const canRestore = (backup: Backup) => can("grant", clusters.get(backup.clusterId));
@@ -32,23 +33,25 @@ export function copyAction(backup: Backup, time?: string): Action {
   };
 }
 
-async function restore(backup: Backup, time?: string) {
-  await api.POST("/v1/clusters/{id}/restore", {
-    ...on({ id: backup.clusterId }),
-    body: { backupId: backup.id, time },
-  });
-  navigate(clusters.href(backup.clusterId));
+function restore(api: Api, values: Values, backup: Backup, time?: string) {
+  const body = { backupId: backup.id, time, skipLastBackup: Boolean(values("skipLastBackup")) };
+  return api.POST("/v1/clusters/{id}/restore", { ...on({ id: backup.clusterId }), body });
 }
+
+const SkipLastBackup = () => <Checkbox name="skipLastBackup" label={t.losses.skipBackup} />;
 
 export function Restore({ backup }: { backup: Backup }) {
   return (
-    <FormDialog
+    <ChangeDialog
       title={t.backup.restoreTitle(backup.clusterName)}
       description={t.backup.restoreHelp(dateTime(backup.createdTime))}
       verb={t.backup.restore}
       destroys={backup.clusterName}
-      send={() => restore(backup)}
-    />
+      change={(api, values) => restore(api, values, backup)}
+      then={() => navigate(clusters.href(backup.clusterId))}
+    >
+      <SkipLastBackup />
+    </ChangeDialog>
   );
 }
 
@@ -89,10 +92,14 @@ function RestoreToTime({ newest }: { newest: Backup }) {
   const canCopy = copyAction(newest).when;
   const [inPlace, setInPlace] = useState(!canCopy);
   const backupBefore = (text: string) => list.find((backup) => startOf(backup) <= Date.parse(text));
+  function chosen(values: Values): [Backup, string] {
+    return [backupBefore(values("time")) ?? newest, new Date(values("time") || endOf(newest)).toISOString()];
+  }
+  const change: Change = (api, values) => restore(api, values, ...chosen(values));
   async function send(values: Values) {
-    const backup = backupBefore(values("time")) ?? newest;
-    const time = new Date(values("time")).toISOString();
-    await (inPlace ? restore(backup, time) : copyAction(backup, time).run());
+    if (!inPlace) return copyAction(...chosen(values)).run();
+    await change(api, values);
+    navigate(clusters.href(newest.clusterId));
   }
   return (
     <FormDialog
@@ -122,6 +129,8 @@ function RestoreToTime({ newest }: { newest: Backup }) {
           onValue={(value) => setInPlace(value === "same")}
         />
       )}
+      {inPlace && <SkipLastBackup />}
+      {inPlace && <Losses of={[change]} />}
     </FormDialog>
   );
 }

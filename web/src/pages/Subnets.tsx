@@ -80,7 +80,7 @@ function subnetActions(subnet: Subnet): Action[] {
       when: can("change", subnet) && !subnet.isDefault,
       run: () => api.POST("/v1/subnets/{id}/set_default", on(subnet)),
     },
-    deleteAction(subnet, t.subnet.deleteHelp, () => api.DELETE("/v1/subnets/{id}", on(subnet)), {
+    deleteAction(subnet, t.subnet.deleteHelp, (api) => api.DELETE("/v1/subnets/{id}", on(subnet)), {
       blocker: stillHas(subnet, { vms: vmsOf(subnet) }),
     }),
   ];

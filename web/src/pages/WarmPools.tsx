@@ -66,7 +66,7 @@ function WarmPoolPage({ of: pool }: { of: WarmPool }) {
       when: can("change", pool),
       run: () => openDialog(<ResizeWarmPool pool={pool} />),
     },
-    deleteAction(pool, t.warmPool.deleteHelp, () => api.DELETE("/v1/warm-pools/{id}", on(pool))),
+    deleteAction(pool, t.warmPool.deleteHelp, (api) => api.DELETE("/v1/warm-pools/{id}", on(pool))),
   ];
   return (
     <Page title={pool.name} parent={warmPoolSection} state={pool.state} actions={actions}>

@@ -1,5 +1,6 @@
 // Import these from ./later.
+export { AuditEntryPage, AuditLog } from "./Audit";
 export { default as FlavorForm } from "./FlavorForm";
 export { default as HostForm } from "./hosts/HostForm";
 export { default as Machines } from "./hosts/Machines";
-export { default as Outbound } from "./settings/Outbound";
+export { default as Settings } from "./settings/Settings";

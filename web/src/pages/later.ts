@@ -4,7 +4,9 @@ import { lazy } from "../ui/lazy";
 
 const load = () => import("./forOperators");
 
+export const AuditEntryPage = lazy(async () => ({ default: (await load()).AuditEntryPage }));
+export const AuditLog = lazy(async () => ({ default: (await load()).AuditLog }));
 export const FlavorForm = lazy(async () => ({ default: (await load()).FlavorForm }));
 export const HostForm = lazy(async () => ({ default: (await load()).HostForm }));
 export const Machines = lazy(async () => ({ default: (await load()).Machines }));
-export const Outbound = lazy(async () => ({ default: (await load()).Outbound }));
+export const Settings = lazy(async () => ({ default: (await load()).Settings }));

@@ -1,11 +1,12 @@
 import { CircleStop } from "lucide-preact";
-import { api, on } from "../api/client";
+import { on } from "../api/client";
 import { can, type Live } from "../api/collection";
 import { backups, clusters, hosts, projects, type Task } from "../api/store";
 import { term } from "../format";
 import { t } from "../text";
 import type { Action } from "../ui/Actions";
-import { FormDialog, openDialog } from "../ui/Dialog";
+import { openDialog } from "../ui/Dialog";
+import { ChangeDialog } from "./ChangeDialog";
 import { isOpen } from "./states";
 
 /** mayStart reports whether the user could have started the task, which the API requires to cancel it. */
@@ -24,12 +25,12 @@ export function cancelAction(task: Task): Action {
     when: isOpen(task) && effect !== undefined && mayStart(task),
     run: () => {
       openDialog(
-        <FormDialog
+        <ChangeDialog
           title={t.task.cancelTitle(term(task.operation))}
           description={effect}
           verb={t.task.cancel}
           dismiss={t.task.keep}
-          send={() => api.POST("/v1/tasks/{id}/cancel", on(task))}
+          change={(api) => api.POST("/v1/tasks/{id}/cancel", on(task))}
         />,
       );
     },

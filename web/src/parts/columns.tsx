@@ -69,8 +69,14 @@ export const hostColumn = secondary(
   ),
 );
 
-export function commonFacts({ id, createdTime }: { id: string; createdTime?: number }): Fact[] {
+export function commonFacts(object: {
+  id: string;
+  createdTime?: number;
+  deletionProtection?: boolean;
+}): Fact[] {
+  const { id, createdTime, deletionProtection } = object;
   return [
+    [t.deletionProtection.title, deletionProtection && t.yes],
     [t.field.created, createdTime && <Time at={createdTime} />],
     [t.field.id, <Copyable text={id} />],
   ];

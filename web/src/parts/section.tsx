@@ -1,18 +1,18 @@
 // What the pages of all nouns have in common.
-import { SearchX, Trash2, type LucideIcon } from "lucide-preact";
+import { SearchX, Shield, Trash2, type LucideIcon } from "lucide-preact";
 import type { FunctionComponent, RenderableProps } from "preact";
 import { useRef } from "preact/hooks";
-import { answer } from "../api/client";
+import { answer, api, on, type Api } from "../api/client";
 import { can, type Collection, type Live, type Stored } from "../api/collection";
 import type { Task } from "../api/store";
 import { navigate } from "../router";
 import { t } from "../text";
 import { Actions, type Action } from "../ui/Actions";
-import { FormDialog, openDialog } from "../ui/Dialog";
-import { Notice } from "../ui/Notice";
+import { openDialog } from "../ui/Dialog";
 import { CommonActions, Empty, Loading, Page, Warnings } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
 import { useAsync } from "../ui/useAsync";
+import { ChangeDialog } from "./ChangeDialog";
 import { fileAction } from "./files";
 import { useSelection } from "./selection";
 
@@ -172,25 +172,38 @@ export function stillHas(object: Live, contents: Partial<Record<keyof typeof t.c
 export function deleteAction(
   object: Live,
   description: string,
-  send: () => Promise<unknown>,
+  change: (api: Api) => Promise<unknown>,
   { when = true, blocker }: DeleteOptions = {},
 ): Action {
   return {
     label: t.delete,
     icon: Trash2,
     when: when && can("delete", object),
-    bulk: { send, description, destroys: true },
+    bulk: { send: () => change(api), description, destroys: change },
     run: () =>
       openDialog(
-        <FormDialog
+        <ChangeDialog
           title={t.deleteTitle(object.name)}
           description={description}
           verb={t.delete}
           destroys={object.name}
-          send={send}
-        >
-          {blocker && <Notice tone="warn" title={blocker} />}
-        </FormDialog>,
+          change={change}
+          blocker={blocker}
+        />,
       ),
   };
 }
+
+/** protectAction turns deletion protection on, or off if the user owns the object. */
+export function protectAction(object: Live & { deletionProtection?: boolean }, noun: Protectable): Action {
+  const wanted = !object.deletionProtection;
+  const forOthers = wanted && noun !== "clusters" ? "change" : "grant";
+  return {
+    label: wanted ? t.deletionProtection.protect : t.deletionProtection.unprotect,
+    icon: Shield,
+    when: can(noun === "backups" ? "delete" : forOthers, object),
+    run: () => api.PATCH(`/v1/${noun}/{id}`, { ...on(object), body: { deletionProtection: wanted } }),
+  };
+}
+
+type Protectable = "backups" | "clusters" | "disks" | "vms";

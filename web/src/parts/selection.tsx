@@ -10,6 +10,7 @@ import { IconButton } from "../ui/Button";
 import { closeDialog, FormDialog, InfoDialog, openDialog } from "../ui/Dialog";
 import { Notice } from "../ui/Notice";
 import type { Column } from "../ui/Table";
+import { Losses } from "./ChangeDialog";
 
 interface Row {
   id: string;
@@ -106,11 +107,14 @@ interface Job {
   bulk: NonNullable<Action["bulk"]>;
 }
 
+const maxPreviewed = 10;
+
 /** Bulk tries all jobs, and lists those that fail. A second attempt repeats only those. */
 function Bulk({ verb, jobs, selected }: { verb: string; jobs: Job[]; selected: Row[] }) {
   const done = useRef(new Set<Job>());
   const affected = new Set(jobs.map((job) => job.row));
   const skipped = selected.filter((row) => !affected.has(row));
+  const previewed = jobs.map((job) => job.bulk.destroys).filter((change) => typeof change === "function");
   async function send() {
     const failures: string[] = [];
     for (const job of jobs.filter((job) => !done.current.has(job))) {
@@ -133,6 +137,8 @@ function Bulk({ verb, jobs, selected }: { verb: string; jobs: Job[]; selected: R
       send={send}
     >
       <p>{namesOf([...affected])}</p>
+      {previewed.length > 0 && <Losses of={previewed.slice(0, maxPreviewed)} />}
+      {previewed.length > maxPreviewed && <p>{t.losses.more(previewed.length - maxPreviewed)}</p>}
       {skipped.length > 0 && <Notice tone="warn" title={t.selection.skipped(namesOf(skipped))} />}
     </FormDialog>
   );

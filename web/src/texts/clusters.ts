@@ -49,10 +49,6 @@ export const clusterTexts = {
     skipChecks: "Skip the checks",
     skipChecksHint: "Do not look for removed APIs and disruption budgets first",
     upgradeTo: (version: string) => `Upgrade available: ${version}`,
-    keptBackups:
-      "Its backups stay in the project: manual ones until you delete them, scheduled ones for 30 days.",
-    noVolumes: "It has no volumes.",
-    volumesStay: "Its volumes and data disks stay in the project as disks that only owners can use.",
     overQuota: "This exceeds the project's quota. An owner of its tenant can raise the limit.",
     ownersConsole: "Only owners of the cluster can open a node's console.",
     deleteVolumes: (n: number, noun: string) => `Also delete its ${count(n, noun)}`,
@@ -189,7 +185,6 @@ export const clusterTexts = {
     keep: "Backups to keep",
     retention: "Minutes of changes to keep",
     retentionHint: "How far back you can go in time. If this is empty, a schedule can only lengthen it.",
-    shorterRetention: "This is shorter than now. You will no longer be able to go back to earlier times.",
     retained: (minutes: number) =>
       `It keeps all changes for ${minutes % 60 ? `${minutes} minutes` : minutes === 60 ? "an hour" : `${minutes / 60} hours`}.`,
     deletedProject: "Deleted project",

@@ -82,6 +82,7 @@ export const terms: Dictionary = {
   REPLICATE_IMAGE: "Copy the image to the hosts",
   RESERVE_RESOURCE: "Reserve quota and capacity",
   RECOVER_CLUSTER_REVIVE_QUORUM: "Continue from the survivor",
+  LAST_BACKUP: "Take a last backup",
   RESTORE_CLUSTER_VERIFY_BACKUP: "Verify the backup",
   RESUME_HOST: "Return host to service",
   SETUP_ETCD: "Start etcd",

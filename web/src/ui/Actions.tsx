@@ -1,5 +1,6 @@
 import type { LucideIcon } from "lucide-preact";
 import { useLayoutEffect } from "preact/hooks";
+import type { Api } from "../api/client";
 import { Button, type Variant } from "./Button";
 import { keepFocus } from "./focus";
 import { toastError } from "./Toasts";
@@ -13,7 +14,12 @@ export interface Action {
   icon?: LucideIcon;
   variant?: Variant;
   /** How to do it without its own dialog, for several objects at once. */
-  bulk?: { send: () => Promise<unknown>; description?: string; destroys?: boolean };
+  bulk?: {
+    send: () => Promise<unknown>;
+    description?: string;
+    /** Set if the user must confirm. A function sends the same request with another client, for a preview. */
+    destroys?: true | ((api: Api) => Promise<unknown>);
+  };
 }
 
 export async function perform(action: Pick<Action, "run">) {

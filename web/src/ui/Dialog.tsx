@@ -88,7 +88,7 @@ export function FormDialog({
           {description && <p class="muted">{description}</p>}
         </header>
         {children}
-        {destroys && <Input label={t.typeToConfirm(destroys)} value={typed} onValue={setTyped} />}
+        {destroys && <Input label={t.typeToConfirm(destroys)} value={typed} onValue={setTyped} autofocus />}
         <ProblemNotice problem={problem} />
         <footer class="actions">
           <Button onClick={closeDialog}>{dismiss}</Button>

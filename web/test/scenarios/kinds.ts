@@ -30,7 +30,13 @@ export default [
       const nodes = (role: string) => rows(card(page, "Nodes")).filter({ hasText: role });
 
       await page.goto("/clusters/new");
-      await fill(page, { Name: "orders", Project: "acme / web", Workers: "4", Type: "Message queue" });
+      await fill(page, {
+        Name: "orders",
+        Project: "acme / web",
+        Workers: "4",
+        Type: "Message queue",
+        "Deletion protection": false,
+      });
       await see(page, "Brokers that keep <messages> on their data disks.");
       await see(page, "There is room for 2 nodes");
       for (const absent of ["Workers", "Pod network", "Run workloads", "Storage"])
@@ -126,7 +132,12 @@ export default [
     async run(page) {
       const dialog = page.getByRole("dialog");
       await page.goto("/clusters/new");
-      await fill(page, { Name: "mail", Project: "acme / web", Type: "Message queue" });
+      await fill(page, {
+        Name: "mail",
+        Project: "acme / web",
+        Type: "Message queue",
+        "Deletion protection": false,
+      });
       await button(page, "Create cluster").click();
       await seeState(page, "Ready");
 
@@ -150,7 +161,7 @@ export default [
       await seeGone(rows(card(page, "Nodes")).filter({ hasText: "mail-broker-0" }));
       await seeState(page, "Ready");
 
-      await act(page, "Purge queues", { Node: "mail-broker-1" });
+      await act(page, "Purge queues", { Node: "mail-broker-1", "Destroy this data": true });
       await link(tabs(page), "History").click();
       await see(page, /ompleted \(purge-queues on mail-broker-1\)/);
 

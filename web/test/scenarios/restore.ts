@@ -59,7 +59,12 @@ export default [
     as: "owner",
     async run(page) {
       await page.goto("/clusters/new");
-      await fill(page, { Name: "ledger", Project: "acme / web", Type: "Message queue" });
+      await fill(page, {
+        Name: "ledger",
+        Project: "acme / web",
+        Type: "Message queue",
+        "Deletion protection": false,
+      });
       await button(page, "Create cluster").click();
       await seeState(page, "Ready");
       await link(tabs(page), "Backups").click();
@@ -88,11 +93,16 @@ export default [
     },
   },
   {
-    name: "a shorter interval keeps the change log, and a shorter retention needs a confirmation",
+    name: "a shorter interval keeps the change log, and a retention shortens it",
     as: "owner",
     async run(page) {
       await page.goto("/clusters/new");
-      await fill(page, { Name: "journal", Project: "acme / web", Type: "Message queue" });
+      await fill(page, {
+        Name: "journal",
+        Project: "acme / web",
+        Type: "Message queue",
+        "Deletion protection": false,
+      });
       await button(page, "Create cluster").click();
       await seeState(page, "Ready");
       await link(tabs(page), "Backups").click();
@@ -100,7 +110,7 @@ export default [
       await act(page, "Change schedule", { "Minutes between": "5" });
       await see(page, /every 5 minutes.*keeps all changes for 24 hours/);
 
-      await act(page, "Change schedule", { "Minutes of changes": "120", Type: "journal" });
+      await act(page, "Change schedule", { "Minutes of changes": "120" });
       await see(page, "keeps all changes for 2 hours");
 
       await remove(page, "journal");

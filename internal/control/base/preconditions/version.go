@@ -30,7 +30,7 @@ func changeable(object any) []any {
 	case *model.Deployment:
 		return []any{o}
 	case *model.Disk:
-		return []any{o.ID, o.CapacityGB, o.VMs, o.ClusterID, o.Protected}
+		return withSwitch(o.DeletionProtection, o.ID, o.CapacityGB, o.VMs, o.ClusterID, o.Protected)
 	case *model.Host:
 		values := []any{o.ID, o.State, o.Username, o.Fingerprint, o.Metadata, o.AvailabilityZone, o.TenantID, o.CPUOvercommit}
 		if len(o.Labels) > 0 {
@@ -40,7 +40,7 @@ func changeable(object any) []any {
 	case *model.Image:
 		return []any{o.ID, o.Name, o.RoleBindings}
 	case *model.Project:
-		return []any{o.ID, o.ResourceTicket.Limits, o.SecurityGroups, o.RoleBindings}
+		return withSwitch(o.DefaultDeletionProtection, o.ID, o.ResourceTicket.Limits, o.SecurityGroups, o.RoleBindings)
 	case *model.ResourceTicket:
 		return []any{o.ID, append([]model.QuotaLineItem{}, o.Limits...)} // answers have an empty list in place of nil
 	case *model.Subnet:
@@ -54,11 +54,19 @@ func changeable(object any) []any {
 	case *model.User:
 		return []any{o.ID, o.Disabled, o.Password.Salt}
 	case *model.VM:
-		return []any{o.ID, o.Flavor, o.Tags, o.Metadata, o.AttachedDisks, o.AttachedISOs, o.RoleBindings}
+		return withSwitch(o.DeletionProtection, o.ID, o.Flavor, o.Tags, o.Metadata, o.AttachedDisks, o.AttachedISOs, o.RoleBindings)
 	case *model.WarmPool:
 		return []any{o.ID, o.Size}
 	}
 	return nil
+}
+
+// withSwitch counts a switch only while it is on, so that objects keep the versions that they had before it existed.
+func withSwitch(on bool, values ...any) []any {
+	if on {
+		return append(values, on)
+	}
+	return values
 }
 
 func changeableInCluster(c *model.Cluster) []any {

@@ -12,11 +12,7 @@ func TestEachOptionChangesTheVersion(t *testing.T) {
 		var cl model.Cluster
 		before := VersionOf(&cl)
 
-		if o.IsNumber() {
-			o.Set(&cl, 1)
-		} else {
-			o.Set(&cl, "a")
-		}
+		o.Set(&cl, map[string]any{"integer": 1, "string": "a", "boolean": true}[o.Type])
 		if VersionOf(&cl) == before {
 			t.Errorf("%s does not change the version", o.Name)
 		}

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -10,6 +11,19 @@ import (
 // HasOpenStep reports whether a task has an unfinished step with that operation.
 func HasOpenStep(t *model.Task, operation string) bool {
 	return slices.ContainsFunc(t.Steps, func(s model.Step) bool { return s.Operation == operation && s.State != model.TaskCompleted })
+}
+
+// AddNextStep inserts a step before the first one that is not completed, unless the task has it.
+func AddNextStep(t *model.Task, operation string) {
+	if HasOpenStep(t, operation) {
+		return
+	}
+
+	at := max(0, slices.IndexFunc(t.Steps, func(s model.Step) bool { return s.State != model.TaskCompleted }))
+	t.Steps = slices.Insert(t.Steps, at, model.Step{Operation: operation, State: model.TaskQueued, QueuedTime: t.QueuedTime})
+	for i := range t.Steps {
+		t.Steps[i].Sequence = i
+	}
 }
 
 // CurrentStep returns the operation of the first step that is not completed.
@@ -101,6 +115,14 @@ func EndByID(tx *store.Tx, id string, cause *model.Error, now int64) error {
 	}
 	End(t, cause, now)
 	return store.Tasks.Put(tx, t)
+}
+
+// SetFormerProject is like SetProject, for the task of an object that can outlive its project.
+func SetFormerProject(r store.Reader, t *model.Task, projectID string) error {
+	if err := SetProject(r, t, projectID); !errors.Is(err, model.ErrorOf(model.CodeProjectNotFound)) {
+		return err
+	}
+	return nil
 }
 
 // SetProject makes a task visible in a project and its tenant.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
@@ -12,21 +13,41 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// prune deletes the scheduled backups that neither the schedule keeps nor a change log needs.
-func (r *Reconciler) prune(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, all []*model.ClusterBackup) error {
-	needed, err := changelogs.Needed(r.Store, cl, all, r.Now())
+// undoTime is how long the backup before a restore stays, whatever the schedule keeps.
+const undoTime = 7 * 24 * time.Hour
+
+// Surplus returns the scheduled backups that neither a cluster's schedule keeps nor a change log needs, newest first.
+func (c *Core) Surplus(cl *model.Cluster) (surplus []*model.ClusterBackup, _ error) {
+	all, err := newestFirst(c.Store, cl.ID)
+	if err != nil || cl.BackupSchedule.Disabled {
+		return nil, err
+	}
+	needed, err := changelogs.Needed(c.Store, cl, all, c.Now())
 	if err != nil {
-		return err
+		return nil, err
 	}
 
-	var errs []error
-	scheduled := slices.DeleteFunc(slices.Clone(all), func(b *model.ClusterBackup) bool { return !b.Scheduled || b.State != model.StateReady })
-	for _, b := range scheduled[min(len(scheduled), cl.BackupSchedule.Kept()):] {
-		if !slices.Contains(needed, b) {
-			errs = append(errs, removeUnused(ctx, w, b.ID))
+	counted := 0
+	for _, b := range all {
+		undoesRestore := b.Precedes == model.PrecedesRestore && c.Now()-b.CreatedTime < undoTime.Milliseconds()
+		if !b.Scheduled || b.State != model.StateReady || undoesRestore {
+			continue
+		}
+
+		counted++
+		if counted > cl.BackupSchedule.Kept() && !slices.Contains(needed, b) {
+			surplus = append(surplus, b)
 		}
 	}
-	return errors.Join(errs...)
+	return surplus, nil
+}
+
+func (r *Reconciler) prune(ctx context.Context, w *reconcile.Writer, cl *model.Cluster) error {
+	surplus, err := r.Surplus(cl)
+	for _, b := range surplus {
+		err = errors.Join(err, removeUnused(ctx, w, b.ID))
+	}
+	return err
 }
 
 // expire cleans up after a deleted cluster.
@@ -67,5 +88,6 @@ func (r *Reconciler) noteDeletion(tx *store.Tx, id string) error {
 }
 
 func removeUnused(ctx context.Context, w tasks.Writer, id string) error {
-	return ignore(w.Update(ctx, func(tx *store.Tx) error { return remove(tx, id) }), model.CodeStateError)
+	err := w.Update(ctx, func(tx *store.Tx) error { return remove(tx, id) })
+	return ignore(ignore(err, model.CodeStateError), model.CodeDeletionProtected)
 }

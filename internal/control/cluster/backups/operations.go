@@ -45,6 +45,8 @@ type Core struct {
 	Files    *Files
 	Buckets  *buckets.Registry
 	Logs     *changelogs.Core
+	// Upgraded reports whether all servers have this release.
+	Upgraded func(context.Context) (bool, error)
 }
 
 // Service carries out operations on backups, and serves their files to nodes and replicas.
@@ -73,7 +75,7 @@ func (s *Service) CreateBackup(ctx context.Context, clusterID string, spec model
 	}
 	d.Incremental = spec.Incremental
 	b := d.backup
-	b.Name = cmp.Or(spec.Name, b.Name)
+	b.Name, b.DeletionProtection = cmp.Or(spec.Name, b.Name), spec.DeletionProtection
 	task := s.NewTask(opCreate, model.Entity{ID: b.ID, Kind: noun}, opCreate)
 	d.taskID = task.ID
 	tasks.SetStep(task, opCreate, model.TaskStarted, "", nil, s.Now())
@@ -119,7 +121,14 @@ func (s *Service) DeleteBackup(ctx context.Context, id string) (*model.Task, err
 		} else {
 			err = remove(tx, id)
 		}
-		return errors.Join(err, tasks.SetProject(tx, task, b.ProjectID), store.Tasks.Put(tx, task))
+		if err != nil {
+			return err
+		}
+		if err := tasks.SetFormerProject(tx, task, b.ProjectID); err != nil {
+			return err
+		}
+
+		return store.Tasks.Put(tx, task)
 	})
 }
 
@@ -140,6 +149,10 @@ func (s *Service) DiscardBackup(ctx context.Context, id string) (*model.Task, er
 		if err := tasks.SetProject(tx, task, b.ProjectID); err != nil {
 			return err
 		}
+		if err := s.concludeLast(tx, cl, b, model.Errorf(model.CodeTaskCanceled, "backup %s was canceled", b.Name)); err != nil {
+			return err
+		}
+
 		cl.Backup = nil
 		return errors.Join(store.Tasks.Put(tx, task), store.Clusters.Put(tx, cl), remove(tx, id))
 	})

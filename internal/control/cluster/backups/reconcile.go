@@ -52,7 +52,7 @@ func clusterOf(b *model.ClusterBackup) string { return b.ClusterID }
 // Watch implements reconcile.Noun.
 func (r *Reconciler) Watch(w *reconcile.Waker) {
 	reconcile.Follow(w, store.Clusters, func(e store.Event[model.Cluster]) {
-		if e.New == nil || inService(e.New) || restoreFailed(e.New) {
+		if e.New == nil || inService(e.New) || restoreFailed(e.New) || e.New.AwaitsLastBackup() {
 			w.Wake(e.ID)
 		}
 	})
@@ -69,6 +69,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	switch {
 	case errors.Is(err, store.ErrNotFound) && len(all) > 0:
 		return time.Hour, r.expire(ctx, w, all)
+	case err == nil && cl.AwaitsLastBackup():
+		return time.Second, r.giveUp(ctx, w, cl, r.lastFailure(cl.Backup))
 	case err == nil && restoreFailed(cl):
 		return 0, r.abandonRestore(ctx, w, cl)
 	case err != nil || !inService(cl):
@@ -87,7 +89,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if why := k.Lost(v); why != "" {
 		return time.Minute, r.rebuild(ctx, w, cl, all, why)
 	}
-	return time.Minute, errors.Join(r.prune(ctx, w, cl, all), r.schedule(ctx, w, cl, k.BackupMethod(v.Image)))
+	return time.Minute, errors.Join(r.prune(ctx, w, cl), r.schedule(ctx, w, cl, k.BackupMethod(v.Image)))
 }
 
 func showsOverdue(cl *model.Cluster) bool {
@@ -179,11 +181,18 @@ func (r *Reconciler) supervise(ctx context.Context, w *reconcile.Writer, cl *mod
 	default:
 		cause = k.BackupFailure(v)
 	}
+	return r.giveUp(ctx, w, cl, cause)
+}
+
+// giveUp ends a cluster's running backup, unless the cause is nil.
+func (r *Reconciler) giveUp(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, cause *model.Error) error {
 	if cause == nil {
 		return nil
 	}
-	r.Log.Warn("a backup failed", "cluster", cl.ID, "backup", b.ID, "error", cause)
-	return w.Update(ctx, func(tx *store.Tx) error { return r.fail(tx, b.ID, cause) })
+
+	id := cl.Backup.BackupID
+	r.Log.Warn("a backup failed", "cluster", cl.ID, "backup", id, "error", cause)
+	return w.Update(ctx, func(tx *store.Tx) error { return r.fail(tx, id, cause) })
 }
 
 // rebuild restores the newest backup. If that fails, it does not try older ones: the server that
@@ -199,7 +208,7 @@ func (r *Reconciler) rebuild(ctx context.Context, w *reconcile.Writer, cl *model
 	} else if paused {
 		return r.report(ctx, w, cl.ID, failed, deployment.PausedError())
 	}
-	task, err := r.restore(ctx, w, cl, model.ClusterRestoreOperation{BackupID: all[0].ID}, why)
+	task, err := r.restore(ctx, w, cl, model.ClusterRestoreOperation{BackupID: all[0].ID, SkipLastBackup: true}, why)
 	if err != nil {
 		return r.report(ctx, w, cl.ID, failed, err)
 	}

@@ -35,8 +35,16 @@ func (c *Core) plan(cl *model.Cluster) (draft, error) {
 	if err != nil {
 		return draft{}, err
 	}
+	return c.planIn(k, v)
+}
+
+// stamp returns the time for the name of a backup.
+func (c *Core) stamp() string { return c.Clock().UTC().Format("20060102-150405") }
+
+func (c *Core) planIn(k kind.Restorer, v kind.View) (draft, error) {
+	cl := v.Cluster
 	b := &model.ClusterBackup{
-		Meta:  c.NewMeta(noun, fmt.Sprintf("%.47s-%s", cl.Name, c.Clock().UTC().Format("20060102-150405"))),
+		Meta:  c.NewMeta(noun, fmt.Sprintf("%.47s-%s", cl.Name, c.stamp())),
 		State: model.StateCreating, ProjectID: cl.ProjectID, ClusterID: cl.ID, ClusterName: cl.Name,
 		Type: cl.Type, Version: cl.Version, PodCIDR: cl.PodCIDR, ServiceCIDR: cl.ServiceCIDR, Converged: cl.Converged, DiskSizeGB: cl.DiskSizeGB,
 		Settings: maps.Clone(cl.Settings), DataDiskGB: cl.DataDiskGB,
@@ -91,11 +99,19 @@ func inService(cl *model.Cluster) bool {
 // begin stores a new backup. It replaces a scheduled one that is running, so that the schedule
 // never makes a user's request fail.
 func (c *Core) begin(tx *store.Tx, d draft) error {
-	b := d.backup
-	cl, err := store.Lookup(tx, store.Clusters, b.ClusterID, model.CodeClusterNotFound)
+	cl, err := store.Lookup(tx, store.Clusters, d.backup.ClusterID, model.CodeClusterNotFound)
 	if err != nil {
 		return err
 	}
+	if err := c.beginIn(tx, cl, d); err != nil {
+		return err
+	}
+	return store.Clusters.Put(tx, cl)
+}
+
+// beginIn is like begin, but the caller stores the cluster.
+func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
+	b := d.backup
 	if !inService(cl) {
 		return cmp.Or[error](tasks.Admit(tx, cl, opCreate),
 			model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl)))
@@ -131,7 +147,7 @@ func (c *Core) begin(tx *store.Tx, d draft) error {
 	if !b.Scheduled {
 		cl.Backup.TaskID, cl.Backup.HoldsUntil = d.taskID, c.Now()+holdLimit.Milliseconds()
 	}
-	return errors.Join(store.ClusterBackups.Put(tx, b), Secrets.Put(tx, d.hidden), store.Clusters.Put(tx, cl))
+	return errors.Join(store.ClusterBackups.Put(tx, b), Secrets.Put(tx, d.hidden))
 }
 
 // fail deletes a backup, unless it is no longer running.
@@ -152,7 +168,16 @@ func (c *Core) end(tx *store.Tx, b *model.ClusterBackup, cause *model.Error) err
 	if err != nil {
 		return store.IgnoreNotFound(err)
 	}
+	if err := c.concludeLast(tx, cl, b, cause); err != nil {
+		return err
+	}
+
+	wasLast := cl.AwaitsLastBackup()
 	cl.Backup = nil
+	if wasLast { // it says nothing about the state that follows
+		return store.Clusters.Put(tx, cl)
+	}
+
 	if cause == nil {
 		c.setCondition(cl, "True", "Completed", "the last backup is "+b.Name)
 	} else {
@@ -176,6 +201,9 @@ func remove(tx *store.Tx, id string) error {
 	b, err := store.ClusterBackups.Get(tx, id)
 	if err != nil {
 		return store.IgnoreNotFound(err)
+	}
+	if b.DeletionProtection && b.State == model.StateReady {
+		return model.DeletionProtected(noun, "cluster backup", b.Meta)
 	}
 	if err := checkNoIncrements(tx, b); err != nil {
 		return err

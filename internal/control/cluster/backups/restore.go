@@ -35,6 +35,8 @@ type restoration struct {
 	hidden  *secret
 	running *model.RunningRestore
 	view    kind.View
+	// backsUp is set if a last backup comes first.
+	backsUp bool
 }
 
 // planner is kind.Restorer.PlanRestore or kind.Recoverer.PlanRebuild.
@@ -45,6 +47,8 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, o
 	if err != nil {
 		return nil, err
 	}
+
+	r.backsUp = !op.SkipLastBackup
 	return c.startRestore(ctx, w, r, model.OpRestore, why)
 }
 
@@ -74,7 +78,7 @@ func (c *Core) planRestore(cl *model.Cluster, op model.ClusterRestoreOperation, 
 		plan = k.PlanRestore
 	}
 	running.Retired, err = plan(v, b, hidden.Origin)
-	return &restoration{b, hidden, running, v}, err
+	return &restoration{backup: b, hidden: hidden, running: running, view: v}, err
 }
 
 // startRestore starts a restore in the transaction that replaces the first control plane node, so
@@ -90,11 +94,22 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 		return nil, err
 	}
 	tasks.SetStep(task, stepVerify, model.TaskCompleted, b.Name+"; "+why, nil, c.Now())
-	changed := clusters.ConcurrentChange(cl)
+	backUp, err := c.PlanLast(ctx, cl.ID, model.PrecedesRestore, !r.backsUp)
+	if err != nil {
+		return nil, err
+	}
+
+	changed, planned := clusters.ConcurrentChange(cl), task.Steps
 	start := func(tx *store.Tx, now *model.Cluster) error {
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
 			return changed
 		}
+
+		task.Steps = slices.Clone(planned) // the transaction can run again
+		if err := backUp(tx, now, task); err != nil {
+			return err
+		}
+
 		r.running.StartedTime, now.Restore = c.Now(), r.running
 		r.hidden.removeAddOns(now, v.Image)
 		return c.takeOver(tx, now, task)
@@ -135,6 +150,9 @@ func (c *Core) NewRestore(b *model.ClusterBackup, time string) (*model.RunningRe
 
 // verify makes sure that this replica can read a backup and its base.
 func (c *Core) verify(ctx context.Context, b *model.ClusterBackup) error {
+	if c.Buckets.Offline {
+		return nil
+	}
 	if err := c.Files.verify(ctx, b); err != nil || b.BaseID == "" {
 		return err
 	}
@@ -182,21 +200,24 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 	if err != nil {
 		return err
 	}
-	if task.Steps[0].Warnings, err = newerVolumes(tx, b); err != nil {
+	warnings, err := newerVolumes(tx, b)
+	if err != nil {
 		return err
 	}
+
+	task.Steps[0].Warnings = slices.Concat(task.Steps[0].Warnings, warnings)
 	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
 	return c.supersede(tx, cl, task, "the cluster is being restored from backup "+b.Name)
 }
 
-// supersede gives a cluster a task. It cancels the previous one and the running backup, which may be waiting
-// for a control plane that will never answer.
+// supersede gives a cluster a task. It cancels the previous one. Unless the new task waits for the running backup, it also
+// cancels that, which may be waiting for a control plane that will never answer.
 func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, task *model.Task, why string) error {
 	if err := c.TakeOver(tx, cl, task, why); err != nil {
 		return err
 	}
 
-	if running := cl.Backup; running != nil {
+	if running := cl.Backup; running != nil && !tasks.HasOpenStep(task, model.StepLastBackup) {
 		cl.Backup = nil
 		canceled := model.Errorf(model.CodeConcurrentTask, "%s", why).With("task", task.ID)
 		if err := errors.Join(remove(tx, running.BackupID), c.EndOpen(tx, running.BackupID, opCreate, canceled)); err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
@@ -93,39 +92,5 @@ func (s *Service) TriggerMaintenance(ctx context.Context, id string) (*model.Tas
 		}
 		task.ProjectID, cl.MaintenanceTime = cl.ProjectID, s.Now()
 		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
-	})
-}
-
-// DeleteCluster starts deleting a cluster, whatever state it is in. Its project keeps its volumes.
-func (s *Service) DeleteCluster(ctx context.Context, id string) (*model.Task, error) {
-	return s.delete(ctx, id, false)
-}
-
-// DeleteClusterAndVolumes is like DeleteCluster, but also deletes its volumes and their snapshots.
-func (s *Service) DeleteClusterAndVolumes(ctx context.Context, id string) (*model.Task, error) {
-	return s.delete(ctx, id, true)
-}
-
-func (s *Service) delete(ctx context.Context, id string, volumes bool) (*model.Task, error) {
-	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "cluster"}, stepDeleteVMs, stepForget)
-	return task, s.Update(ctx, func(tx *store.Tx) error {
-		tx.Frees()
-		cl, err := store.Lookup(tx, store.Clusters, id, model.CodeClusterNotFound)
-		if err != nil {
-			return err
-		}
-		users, err := serviceUsers(tx, id)
-		if err != nil {
-			return err
-		}
-		if len(users) > 0 {
-			return model.Errorf(model.CodeContainerNotEmpty, "other clusters use nodes of cluster %s: %s", cl.Name, strings.Join(users, ", ")).
-				With("id", id).With("kind", "cluster").WithAction("delete them first")
-		}
-		if err := s.TakeOver(tx, cl, task, "the cluster is being deleted"); err != nil {
-			return err
-		}
-		cl.State, cl.DeleteVolumes = model.ClusterPendingDelete, volumes
-		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
 	})
 }

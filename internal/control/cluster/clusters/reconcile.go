@@ -122,6 +122,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if err != nil {
 		return 0, store.IgnoreNotFound(err)
 	}
+	if cl.AwaitsLastBackup() { // the nodes keep their plans until package backups ends it
+		return 0, nil
+	}
 	switch cl.State {
 	case model.ClusterPendingDelete:
 		return 0, r.showRetry(ctx, w, id, r.delete(ctx, w, cl))

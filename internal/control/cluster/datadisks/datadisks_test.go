@@ -124,7 +124,7 @@ func TestOnlyTheControllerChangesDataDisks(t *testing.T) {
 	_, err := w.s.Volumes.Create(ctx, cl, model.VolumeCreateSpec{Name: get(w, store.Disks, id).Name, CapacityGB: 1})
 	_ = controltest.Refused(t, err, model.CodeNameTaken)
 
-	w.Done(w.s.Clusters.DeleteClusterAndVolumes(ctx, w.cluster))
+	w.Done(w.s.Clusters.Delete(ctx, w.cluster, model.ClusterDeleteOptions{Volumes: true, SkipLastBackup: true}))
 	w.settled(0)
 }
 

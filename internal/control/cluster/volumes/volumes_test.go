@@ -250,7 +250,7 @@ func TestClusterDeletion(t *testing.T) {
 	l.check(l.attach(id, 0))
 	l.create(model.VolumeCreateSpec{Name: "monday", SourceID: id, Snapshot: true})
 	kept := l.Done(l.s.Disks.CopyDisk(l.ctx, id, model.DiskCopySpec{Name: "kept"}))
-	l.Done(l.s.Clusters.DeleteClusterAndVolumes(l.ctx, l.cl.ID))
+	l.Done(l.s.Clusters.Delete(l.ctx, l.cl.ID, model.ClusterDeleteOptions{Volumes: true, SkipLastBackup: true}))
 	if left, _, err := store.Disks.List(l.Store, store.Query{}); err != nil || len(left) != 1 || left[0].ID != kept {
 		t.Errorf("got %d disks, %v; want only the user's own copy", len(left), err)
 	}

@@ -221,11 +221,12 @@ func firstCount(d *manifest.Cluster, role model.NodeRole) int {
 }
 
 func removeCluster(_ *model.Cluster, d *manifest.Cluster) *Operation {
-	if !d.DeleteVolumes {
-		return deletion(model.EffectDataLoss, "delete the cluster, and leave its volumes to the project")
+	op := deletion(model.EffectDataLoss, "delete the cluster, and leave its volumes to the project")
+	if d.DeleteVolumes {
+		op.says("delete the cluster and its volumes")
 	}
-	op := deletion(model.EffectDataLoss, "delete the cluster and its volumes")
-	op.Path = "?volumes=delete"
+
+	op.Path = model.ClusterDeleteOptions{Volumes: d.DeleteVolumes, SkipLastBackup: d.SkipLastBackup}.Query()
 	return op
 }
 

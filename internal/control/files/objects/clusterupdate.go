@@ -9,7 +9,6 @@ import (
 
 	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/store"
 )
 
 // clusterUpdate chooses the next operation on a cluster that differs from its document.
@@ -157,12 +156,8 @@ func (u clusterUpdate) resize() (shrink *Operation) {
 }
 
 func (u clusterUpdate) resizeGroup(g group) *Operation {
-	removal := model.EffectDelete
-	if mayHaveOnlyCopy := g.role.DataDiskGB > 0 && u.cluster.Pool(g.Name) != nil; mayHaveOnlyCopy {
-		removal = model.EffectDataLoss
-	}
 	if why := u.obsolete(g); len(why) > 0 {
-		return request(http.MethodDelete, "/pools/"+g.Name, nil).says("drain and delete pool %s", g.Name).causing(removal, 0).removing(why)
+		return request(http.MethodDelete, "/pools/"+g.Name, nil).says("drain and delete pool %s", g.Name).causing(model.EffectDelete, 0).removing(why)
 	}
 	wanted, changed := g.wanted(u.want), u.changed.In(g.path...)
 	op := post("/resize", model.ClusterResizeOperation{Role: g.role.Name, NewCount: wanted.Count})
@@ -180,7 +175,7 @@ func (u clusterUpdate) resizeGroup(g group) *Operation {
 	case wanted.Count == nil || g.Autoscales():
 		op.says("change the autoscaling")
 	case *wanted.Count < g.Count:
-		op.says("remove %s", model.Count(g.Count-*wanted.Count, "node")).causing(removal, 0)
+		op.says("remove %s", model.Count(g.Count-*wanted.Count, "node")).causing(model.EffectDelete, 0)
 	default:
 		op.says("add %s", model.Count(*wanted.Count-g.Count, "node"))
 	}
@@ -207,22 +202,5 @@ func (u clusterUpdate) addOns() *Operation {
 }
 
 func (u clusterUpdate) backups() *Operation {
-	op := request(http.MethodPut, "/backup_schedule", u.want.BackupSchedule).says("set the backup schedule").removing(u.changed.In("backups"))
-	if op == nil {
-		return nil
-	}
-
-	all := listed(u.View, store.ClusterBackups, "clusterId", u.cluster.ID)
-	hasLog := slices.ContainsFunc(all, func(b *model.ClusterBackup) bool { return b.LogID != "" })
-	scheduled := slices.DeleteFunc(all, func(b *model.ClusterBackup) bool { return !b.Scheduled })
-	rescheduled := *u.cluster
-	rescheduled.Reschedule(*u.want.BackupSchedule)
-
-	switch {
-	case hasLog && rescheduled.LogRetention() < u.cluster.LogRetention():
-		op.says("set the backup schedule, which shortens the change log").causing(model.EffectDataLoss, 0)
-	case u.want.BackupSchedule.Kept() < min(len(scheduled), u.cluster.BackupSchedule.Kept()):
-		op.says("set the backup schedule, which deletes older backups").causing(model.EffectDataLoss, 0)
-	}
-	return op
+	return request(http.MethodPut, "/backup_schedule", u.want.BackupSchedule).says("set the backup schedule").removing(u.changed.In("backups"))
 }

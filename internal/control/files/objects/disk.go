@@ -36,7 +36,7 @@ func init() {
 		},
 		update: func(_ View, _ *model.Disk, want *manifest.Disk, changed manifest.Differences) (*Operation, error) {
 			spec, covered := manifest.CarryChanged[model.DiskResizeOperation](want, changed)
-			return post("/resize", spec).says("enlarge the disk").removing(covered), nil
+			return cmp.Or(protection(want.DeletionProtection, changed), post("/resize", spec).says("enlarge the disk").removing(covered)), nil
 		},
 		remove: func(*model.Disk, *manifest.Disk) *Operation { return deletion(model.EffectDataLoss, "delete the disk") },
 		fault:  func(d *model.Disk) (string, *Operation) { return faultIf(d.State == model.DiskError, d.Error), nil },

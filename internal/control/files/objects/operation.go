@@ -40,6 +40,15 @@ func post(path string, body any) *Operation { return request(http.MethodPost, pa
 
 func patch(body any) *Operation { return request(http.MethodPatch, "", body) }
 
+// protection returns the operation that changes the deletion protection of a VM or a disk, or nil. on can be nil.
+func protection(on *bool, changed manifest.Differences) *Operation {
+	return patch(protectionSpec(on)).says("change the deletion protection").removing(changed.In("deletionProtection"))
+}
+
+func protectionSpec(on *bool) model.ProtectionSpec {
+	return model.ProtectionSpec{DeletionProtection: on != nil && *on}
+}
+
 func deletion(effect model.Effect, summary string) *Operation {
 	return request(http.MethodDelete, "", nil).says("%s", summary).causing(effect, 0)
 }

@@ -127,7 +127,9 @@ func init() {
 			return post("/tenants/"+v.ID(manifest.KindTenant, d.Tenant)+"/projects", spec), nil
 		},
 		update: func(_ View, _ *model.Project, want *manifest.Project, changed manifest.Differences) (*Operation, error) {
-			return setLimits(want.Limits, changed), nil
+			protect := request(http.MethodPut, "/default_protection", protectionSpec(want.DefaultDeletionProtection)).
+				says("change the default deletion protection").removing(changed.In("defaultDeletionProtection"))
+			return cmp.Or(setLimits(want.Limits, changed), protect), nil
 		},
 		remove: func(*model.Project, *manifest.Project) *Operation {
 			return deletion(model.EffectDelete, "delete the project, and leave the backups of its deleted clusters to the tenant")

@@ -124,6 +124,7 @@ func updateVM(v View, vm *model.VM, want *manifest.VM, changed manifest.Differen
 		return post("/tags", model.Tag{Value: tags[0]}).says("add the tag %s", tags[0]).removing(changed.In("tags")), nil
 	}
 	return cmp.Or(
+		protection(want.DeletionProtection, changed),
 		post("/set_metadata", model.VMMetadata{Metadata: want.Metadata}).says("set the metadata").removing(changed.In("metadata")),
 		resize.removing(changed.In("flavor")),
 		changeDisks(v, vm, want, changed),
@@ -167,6 +168,11 @@ func changePower(vm *model.VM, to string) *Operation {
 }
 
 func removeVM(vm *model.VM, _ *manifest.VM) *Operation {
+	last := deletion(model.EffectDataLoss, "delete the VM and its ephemeral disks")
+	if vm.DeletionProtection { // it is refused before the VM has stopped
+		return last
+	}
+
 	if isOn(vm) {
 		return stopVM()
 	}
@@ -175,5 +181,5 @@ func removeVM(vm *model.VM, _ *manifest.VM) *Operation {
 			return detach(disk)
 		}
 	}
-	return deletion(model.EffectDataLoss, "delete the VM and its ephemeral disks")
+	return last
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/losses"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/images"
@@ -23,6 +24,7 @@ type World struct {
 	*clusters.Core
 	tasks.Writer
 	Images *images.Service
+	Losses *losses.Assessor
 }
 
 // Upload records the image that the upload of a document's file would create.

@@ -252,16 +252,29 @@ func (p *planner) perform(ctx context.Context, it *item, op *objects.Operation) 
 		}
 		return p.world.Settle(ctx, image)
 	}
-	task, err := send(ctx, p.user, op)
+	task, preview, err := Try(ctx, p.user, p.world, op.Request)
 	if err != nil {
 		return err
 	}
+
+	op.Losses, op.Notes = preview.Losses, preview.Notes
+	if preview.LosesData() {
+		op.Effect = model.EffectDataLoss
+	}
+
 	for _, s := range task.Steps {
 		for _, warning := range s.Warnings {
 			p.report(&p.plan.Warnings, it, &warning)
 		}
 	}
 	return p.world.Settle(ctx, task.Entity)
+}
+
+// Try sends a request to a fork, and returns its task and what it destroys.
+func Try(ctx context.Context, u User, world *rehearsal.World, request objects.Request) (*model.Task, model.ChangePreview, error) {
+	watched, preview := world.Losses.Watch(ctx)
+	task, err := send(watched, u, request)
+	return task, *preview, err
 }
 
 // checkResult finds the documents that a later change would undo, such as two default subnets.

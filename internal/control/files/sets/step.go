@@ -136,7 +136,7 @@ func (st *step) start(ctx context.Context, op *objects.Operation) (model.StepRes
 	}
 	r := st.recorder(ctx, st.effective, true)
 	r.creates = op.Creates
-	task, err := send(tasks.Guarded(tasks.Guarded(ctx, &preconditions.Request{Match: st.unchanged}), r), st.user, op)
+	task, err := send(tasks.Guarded(tasks.Guarded(ctx, &preconditions.Request{Match: st.unchanged}), r), st.user, op.Request)
 	if err != nil {
 		return result, op.Explain(key.Kind, err)
 	}
@@ -145,8 +145,8 @@ func (st *step) start(ctx context.Context, op *objects.Operation) (model.StepRes
 }
 
 // send also returns the error of a task that has failed at once.
-func send(ctx context.Context, u User, op *objects.Operation) (*model.Task, error) {
-	task, err := u.Send(ctx, op.Request)
+func send(ctx context.Context, u User, request objects.Request) (*model.Task, error) {
+	task, err := u.Send(ctx, request)
 	if err != nil {
 		return nil, err
 	}

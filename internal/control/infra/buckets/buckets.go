@@ -36,6 +36,8 @@ type Registry struct {
 	Installation, Version string
 	// ServerLimit is the total size of a project's backups on the servers, in bytes.
 	ServerLimit int64
+	// Offline is set on a fork of the store. Operations then assume that the storage works, and touch no file.
+	Offline bool
 
 	clients sync.Map // of *blob.Bucket, by model.BackupStorageSpec
 }
@@ -67,6 +69,17 @@ func (r *Registry) Limit(id string) (int64, error) {
 		return 0, err
 	}
 	return int64(b.Spec.LimitGB) << 30, nil
+}
+
+// LoweredLimit returns the bucket whose limit a transaction lowers, and the new limit in bytes. The id is "" if there is none.
+func LoweredLimit(tx *store.Tx) (id string, limit int64, _ error) {
+	all, err := records.Replaced(tx)
+	for _, r := range all {
+		if r.New != nil && r.New.Spec.LimitGB < r.Old.Spec.LimitGB {
+			return r.New.ID, int64(r.New.Spec.LimitGB) << 30, nil
+		}
+	}
+	return "", 0, err
 }
 
 // LimitAdvice says what an operator does so that projects can keep more than Limit(id).

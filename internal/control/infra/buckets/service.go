@@ -121,6 +121,10 @@ type marker struct {
 // claim marks a bucket as this installation's, and returns its id. Two installations in one place
 // would delete each other's backups of the store.
 func (s *Service) claim(ctx context.Context, spec model.BackupStorageSpec) (string, error) {
+	if s.Offline {
+		return s.assumeClaimed(spec.URL)
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	bucket, err := blob.NewBucket(spec)
@@ -143,6 +147,17 @@ func (s *Service) claim(ctx context.Context, spec model.BackupStorageSpec) (stri
 			WithAction("add another folder to the URL; to bring that installation back, use 'pleiad restore URL'")
 	}
 	return m.ID, nil
+}
+
+// assumeClaimed returns the id of the bucket that was last at a URL, or a new one.
+func (s *Service) assumeClaimed(url string) (string, error) {
+	all, _, err := records.List(s.Store, store.Query{})
+	for _, b := range slices.Backward(all) {
+		if b.Spec.URL == url {
+			return b.ID, nil
+		}
+	}
+	return tasks.NewID(), err
 }
 
 // try lists, writes and deletes. It lists first, because some servers create a bucket that is written to.

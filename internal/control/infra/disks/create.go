@@ -16,7 +16,7 @@ import (
 // CreateDisk reserves quota and space for a persistent disk, and starts creating it.
 func (s *Service) CreateDisk(ctx context.Context, projectID string, spec model.DiskCreateSpec) (*model.Task, error) {
 	d := &model.Disk{Meta: s.NewMeta(Kind, spec.Name), ProjectID: projectID, Flavor: spec.Flavor, CapacityGB: spec.CapacityGB}
-	d.Tags = spec.Tags
+	d.Tags, d.DeletionProtection = spec.Tags, spec.DeletionProtection
 	// It is meant for a standalone VM, and could not move to one from a host of another hypervisor.
 	return s.Create(ctx, d, placement.Node{Needs: []model.Capability{model.CapabilityStandaloneVMs}}, spec.Affinities...)
 }

@@ -28,6 +28,9 @@ type Reason struct {
 
 // GiveUp deletes a detached disk of a cluster, or sets it aside.
 func (g Gate) GiveUp(tx *store.Tx, cl *model.Cluster, d *model.Disk, why Reason) error {
+	if d.DeletionProtection {
+		return LeaveBehind(tx, d, cl)
+	}
 	if isExpendable(cl, d) {
 		return discard(tx, g.Base, d)
 	}

@@ -64,6 +64,8 @@ func beginDelete(tx *store.Tx, b tasks.Base, d *model.Disk, task *model.Task) er
 	switch {
 	case d.Deleting:
 		return StateError(d, opDelete, "it is already being deleted")
+	case d.DeletionProtection:
+		return model.DeletionProtected("disk", "disk", d.Meta)
 	case len(d.VMs) > 0:
 		return StateError(d, opDelete, "it is attached to a VM").With("vm", d.VMs[0]).WithAction("detach it first")
 	}
@@ -71,9 +73,7 @@ func beginDelete(tx *store.Tx, b tasks.Base, d *model.Disk, task *model.Task) er
 		return err
 	}
 
-	err := tasks.SetProject(tx, task, d.ProjectID)
-	outlivedProject := d.IsSetAside() && errors.Is(err, model.ErrorOf(model.CodeProjectNotFound))
-	if err != nil && !outlivedProject {
+	if err := tasks.SetFormerProject(tx, task, d.ProjectID); err != nil {
 		return err
 	}
 

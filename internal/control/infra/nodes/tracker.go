@@ -30,6 +30,17 @@ func NewTracker(now int64) *Tracker {
 	}
 }
 
+// Mirror gives the tracker of a fork of the store what the original knows now.
+func (t *Tracker) Mirror(original *Tracker) {
+	original.mu.Lock()
+	defer original.mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	t.started = original.started
+	t.heard, t.remote, t.beats = maps.Clone(original.heard), maps.Clone(original.remote), maps.Clone(original.beats)
+}
+
 // restart resets the silence of all nodes.
 func (t *Tracker) restart(now int64) {
 	t.mu.Lock()

@@ -85,7 +85,7 @@ func (r *request) plan(projectID string, spec model.VMCreateSpec) error {
 	})
 	r.vm = &model.VM{
 		Meta: r.NewMeta("vm", spec.Name), State: model.VMCreating, Flavor: spec.Flavor, ProjectID: p.ID, SourceImageID: image.ID,
-		Environment: spec.Environment, UserData: spec.UserData,
+		Environment: spec.Environment, UserData: spec.UserData, DeletionProtection: spec.DeletionProtection,
 		Relocation: model.Relocation{Affinities: spec.Affinities, AntiAffinities: spec.AntiAffinities},
 	}
 	r.vm.Tags, r.vm.Metadata = spec.Tags, spec.Metadata

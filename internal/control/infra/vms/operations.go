@@ -156,6 +156,9 @@ func (s *Service) DeleteVM(ctx context.Context, id string) (*model.Task, error) 
 		if err != nil {
 			return err
 		}
+		if v.DeletionProtection {
+			return model.DeletionProtected("VM", "vm", v.Meta)
+		}
 		if err := tasks.SetProject(tx, task, v.ProjectID); err != nil {
 			return err
 		}

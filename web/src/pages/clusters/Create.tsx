@@ -107,11 +107,14 @@ function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds:
     saveInAddress(changed);
   }
   const kind = kinds.find(({ type }) => type === fields.type) ?? kinds[0]!;
+  const alwaysProtects = Boolean(projects.get(id)?.defaultDeletionProtection);
   const spec: Spec = {
     ...fields,
     name: fields.name || unusedName(id),
     type: kind.type,
     workerCount: fields.workerCount ?? (fields.backupId ? undefined : suggestedWorkers(kind)),
+    deletionProtection:
+      alwaysProtects || (fields.deletionProtection ?? kind.roles.some((role) => role.dataDiskGb)),
   };
 
   // The project is an input because its quota changes when others create or delete something.
@@ -182,6 +185,13 @@ function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds:
             />
           </div>
           <SizeFields {...props} />
+          <Checkbox
+            label={t.deletionProtection.title}
+            hint={t.deletionProtection.hint}
+            checked={spec.deletionProtection}
+            disabled={alwaysProtects}
+            onChange={(event) => change({ deletionProtection: event.currentTarget.checked })}
+          />
           <MoreFields {...props} />
         </div>
         {kind.settings && (

@@ -1,12 +1,13 @@
-import { api, on, type Schema } from "../../api/client";
+import { on, type Schema } from "../../api/client";
 import { kindOf } from "../../api/kinds";
 import { nodesOf, type Cluster } from "../../api/store";
 import { spellOut } from "../../format";
+import { ChangeDialog, type Change } from "../../parts/ChangeDialog";
 import { optionsOf } from "../../parts/fields";
 import { t } from "../../text";
 import { Actions, type Action } from "../../ui/Actions";
-import { FormDialog, openDialog } from "../../ui/Dialog";
-import { Select, type Values } from "../../ui/Form";
+import { openDialog } from "../../ui/Dialog";
+import { Select } from "../../ui/Form";
 import { canChangeNow } from "./actions";
 
 type KindAction = Schema["ClusterAction"];
@@ -33,13 +34,18 @@ export function KindActions({ cluster }: { cluster: Cluster }) {
 
 function RunAction({ cluster, action }: { cluster: Cluster; action: KindAction }) {
   const text = t.kindAction;
-  const send = (values: Values) =>
+  const change: Change = (api, values) =>
     api.POST("/v1/clusters/{id}/actions", {
       ...on(cluster),
       body: { name: action.name, node: values("node") },
     });
   return (
-    <FormDialog title={titleOf(action)} description={action.description} verb={titleOf(action)} send={send}>
+    <ChangeDialog
+      title={titleOf(action)}
+      description={action.description}
+      verb={titleOf(action)}
+      change={change}
+    >
       <Select
         label={text.node}
         name="node"
@@ -49,6 +55,6 @@ function RunAction({ cluster, action }: { cluster: Cluster; action: KindAction }
           ...optionsOf(candidates(cluster, action)),
         ]}
       />
-    </FormDialog>
+    </ChangeDialog>
   );
 }

@@ -5,6 +5,7 @@ import { can } from "../../api/collection";
 import { has, kindOf, roleIn } from "../../api/kinds";
 import { subnets, zones, type Cluster } from "../../api/store";
 import { term } from "../../format";
+import { ChangeDialog, type Change } from "../../parts/ChangeDialog";
 import { flavorOptions, NameInput, NumberInput, optionsOf, subnetsFor } from "../../parts/fields";
 import { linkTo } from "../../parts/links";
 import { t } from "../../text";
@@ -176,37 +177,37 @@ function AddPool({ cluster }: { cluster: Cluster }) {
 
 function ResizePool({ group }: { group: PoolGroup }) {
   const { cluster, pool } = group;
-  const send = (values: Values) =>
+  const change: Change = (api, values) =>
     canAutoscale(cluster, pool)
-      ? resizePool(cluster, pool, { ...sizeFrom(values, pool), ...drainFrom(values) })
-      : resizeGroup(group, Number(values("count")), drainFrom(values));
+      ? resizePool(api, cluster, pool, { ...sizeFrom(values, pool), ...drainFrom(values) })
+      : resizeGroup(api, group, Number(values("count")), drainFrom(values));
   return (
-    <FormDialog
+    <ChangeDialog
       title={t.resizeTitle(pool.name)}
       description={t.cluster.resizeHelp}
       verb={t.resize}
-      send={send}
+      change={change}
     >
       <PoolSize cluster={cluster} group={group} />
       <DrainOptions />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
 function DeletePool({ cluster, pool }: { cluster: Cluster; pool: Pool }) {
   return (
-    <FormDialog
+    <ChangeDialog
       title={t.deleteTitle(pool.name)}
       description={t.pool.deleteHelp}
       verb={t.delete}
       destroys={pool.name}
-      send={(values) =>
+      change={(api, values) =>
         api.DELETE("/v1/clusters/{id}/pools/{pool}", {
           params: { ...onPool(cluster, pool).params, query: drainFrom(values) },
         })
       }
     >
       <DrainOptions />
-    </FormDialog>
+    </ChangeDialog>
   );
 }

@@ -1,10 +1,10 @@
 import { useState } from "preact/hooks";
-import { api, on, type Schema } from "../../api/client";
+import { on, type Api, type Schema } from "../../api/client";
 import { kindOf, type Setting } from "../../api/kinds";
 import type { Cluster } from "../../api/store";
+import { ChangeDialog } from "../../parts/ChangeDialog";
 import { flavorOptions, NumberInput } from "../../parts/fields";
 import { t } from "../../text";
-import { FormDialog } from "../../ui/Dialog";
 import { Select, type Values } from "../../ui/Form";
 import { Notice } from "../../ui/Notice";
 import { groupsOf, type Group } from "./groups";
@@ -30,7 +30,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
   const diskSize =
     cluster.dataDiskGb ?? Math.max(0, ...(kind?.roles ?? []).map((role) => role.dataDiskGb ?? 0));
 
-  function send(values: Values) {
+  function change(api: Api, values: Values) {
     const body: Schema["ClusterUpdateSpec"] = { settings, flavors, ...changedOptions(cluster, values) };
     const size = Number(values("size"));
     if (size > diskSize) body.dataDiskGb = size;
@@ -38,7 +38,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
   }
 
   return (
-    <FormDialog title={text.title(cluster.name)} description={text.help} verb={text.action} send={send}>
+    <ChangeDialog title={text.title(cluster.name)} description={text.help} verb={text.action} change={change}>
       {diskSize > 0 && (
         <NumberInput
           name="size"
@@ -81,6 +81,6 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
         ))}
       </SettingsBox>
       <OptionFields cluster={cluster} />
-    </FormDialog>
+    </ChangeDialog>
   );
 }

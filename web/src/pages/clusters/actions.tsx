@@ -1,12 +1,14 @@
 import { CircleArrowUp, Play, Scaling, SlidersHorizontal, Trash2 } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { api, on } from "../../api/client";
+import { api, on, type Api } from "../../api/client";
 import { can } from "../../api/collection";
-import { kindOf } from "../../api/kinds";
+import { has, kindOf } from "../../api/kinds";
 import { images, tasks, volumesOf, type Cluster } from "../../api/store";
 import { shellWord } from "../../format";
 import { compare } from "../../lists";
+import { ChangeDialog, type Change } from "../../parts/ChangeDialog";
 import { versionOptions } from "../../parts/fields";
+import { protectAction } from "../../parts/section";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { SameCommand } from "../../ui/Copy";
@@ -55,6 +57,7 @@ export function clusterActions(cluster: Cluster): Action[] {
       when: canChangeNow(cluster) && otherVersions(cluster).length > 0,
       run: () => openDialog(<Upgrade cluster={cluster} />),
     },
+    protectAction(cluster, "clusters"),
     deleteClusterAction(cluster),
     kubeconfigAction(cluster),
     resumeAction(cluster),
@@ -95,9 +98,9 @@ export function deleteClusterAction(cluster: Cluster): Action {
     icon: Trash2,
     when: can("delete", cluster) && cluster.state !== "PENDING_DELETE",
     bulk: {
-      send: () => deleteCluster(cluster, "keep"),
-      description: [t.cluster.deleteHelp, t.cluster.keptBackups, t.cluster.volumesStay].join(" "),
-      destroys: true,
+      send: () => deleteCluster(api, cluster),
+      description: t.cluster.deleteHelp,
+      destroys: (api) => deleteCluster(api, cluster),
     },
     run: () => openDialog(<DeleteCluster cluster={cluster} />),
   };
@@ -109,11 +112,11 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
   const [index, setIndex] = useState("0");
   const group = groups[Number(index)]!;
   return (
-    <FormDialog
+    <ChangeDialog
       title={t.resizeTitle(cluster.name)}
       description={t.cluster.resizeHelp}
       verb={t.resize}
-      send={(values) => resizeGroup(group, Number(values("count")), drainFrom(values))}
+      change={(api, values) => resizeGroup(api, group, Number(values("count")), drainFrom(values))}
     >
       <div class="columns">
         <Select
@@ -125,7 +128,7 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
         <GroupSize key={index} group={group} autofocus />
       </div>
       <DrainOptions />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -140,18 +143,18 @@ function otherVersions({ type, imageId, version, state, upgradeCanceled }: Clust
 function Upgrade({ cluster }: { cluster: Cluster }) {
   // An upgrade must stay the way out of a failed or stuck one.
   const isChecked = cluster.state === "READY";
-  const send = (values: Values) => {
+  const change: Change = (api, values) => {
     const body = { newImageId: values("image"), ...drainFrom(values) };
     return isChecked && !values("skipChecks")
       ? api.POST("/v1/clusters/{id}/check_upgrade", { ...on(cluster), body: { ...body, start: true } })
       : api.POST("/v1/clusters/{id}/change_version", { ...on(cluster), body });
   };
   return (
-    <FormDialog
+    <ChangeDialog
       title={t.cluster.upgradeTitle(cluster.name)}
       description={t.cluster.upgradeHelp}
       verb={t.cluster.upgrade}
-      send={send}
+      change={change}
     >
       <Select
         label={t.field.version}
@@ -166,30 +169,30 @@ function Upgrade({ cluster }: { cluster: Cluster }) {
       <SameCommand
         text={`pleiad cluster change-version ${shellWord(cluster.name)} ${scopeFlags(cluster.projectId)} --image-id IMAGE`}
       />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
-function deleteCluster({ id }: Cluster, volumes: "keep" | "delete") {
-  return api.DELETE("/v1/clusters/{id}", { params: { path: { id }, query: { volumes } } });
+function deleteCluster(api: Api, { id }: Cluster, values?: Values) {
+  const query = {
+    volumes: values?.("deleteVolumes") ? ("delete" as const) : ("keep" as const),
+    skipLastBackup: Boolean(values?.("skipLastBackup")),
+  };
+  return api.DELETE("/v1/clusters/{id}", { params: { path: { id }, query } });
 }
 
 function DeleteCluster({ cluster }: { cluster: Cluster }) {
   const volumes = volumesOf(cluster.id).length;
   const hasDataDisks = kindOf(cluster)?.roles.some((role) => role.dataDiskGb);
   const noun = hasDataDisks ? t.cluster.dataDisk : t.cluster.volume;
-  const send = (values: Values) => deleteCluster(cluster, values("deleteVolumes") ? "delete" : "keep");
   return (
-    <FormDialog
+    <ChangeDialog
       title={t.deleteTitle(cluster.name)}
       description={t.cluster.deleteHelp}
       verb={t.delete}
       destroys={cluster.name}
-      send={send}
+      change={(api, values) => deleteCluster(api, cluster, values)}
     >
-      <p class="muted">
-        {t.cluster.keptBackups} {volumes === 0 && t.cluster.noVolumes}
-      </p>
       {volumes > 0 && (
         <Checkbox
           name="deleteVolumes"
@@ -197,6 +200,7 @@ function DeleteCluster({ cluster }: { cluster: Cluster }) {
           hint={t.cluster.keptVolumes}
         />
       )}
-    </FormDialog>
+      {has("backups", kindOf(cluster)) && <Checkbox name="skipLastBackup" label={t.losses.skipBackup} />}
+    </ChangeDialog>
   );
 }

@@ -43,6 +43,7 @@ export function createCommand(projectId: string, spec: Schema["ClusterCreateSpec
       time: spec.restoreTime,
     }),
     ...(spec.converged === undefined ? [] : [`--converged=${spec.converged}`]),
+    ...(spec.deletionProtection ? ["--deletion-protection"] : []),
   ];
   return ["pleiad cluster create", scopeFlags(projectId), ...options].join(" \\\n  ");
 }

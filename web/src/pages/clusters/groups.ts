@@ -1,5 +1,5 @@
 // The groups of a cluster's nodes, named by the roles of its type.
-import { api, on, type Schema } from "../../api/client";
+import { on, type Api, type Schema } from "../../api/client";
 import { allowedCounts, kindOf, roleIn, type Role } from "../../api/kinds";
 import type { Cluster } from "../../api/store";
 import { roleTitle } from "../../parts/kinds";
@@ -57,12 +57,12 @@ export const onPool = (cluster: Cluster, pool: Pool) => ({
   params: { path: { id: cluster.id, pool: pool.name } },
 });
 
-export function resizePool(cluster: Cluster, pool: Pool, body: Schema["PoolResizeOperation"]) {
+export function resizePool(api: Api, cluster: Cluster, pool: Pool, body: Schema["PoolResizeOperation"]) {
   return api.POST("/v1/clusters/{id}/pools/{pool}/resize", { ...onPool(cluster, pool), body });
 }
 
-export function resizeGroup({ cluster, role, pool }: Group, count: number, drain: Drain) {
-  if (pool && !pool.role) return resizePool(cluster, pool, { count, ...drain });
+export function resizeGroup(api: Api, { cluster, role, pool }: Group, count: number, drain: Drain) {
+  if (pool && !pool.role) return resizePool(api, cluster, pool, { count, ...drain });
   const body = { role: role.name, newCount: count, ...drain };
   return api.POST("/v1/clusters/{id}/resize", { ...on(cluster), body });
 }

@@ -2,6 +2,7 @@ import { Download, Replace, RotateCw, ScrollText, SquareTerminal } from "lucide-
 import { api } from "../../api/client";
 import { can } from "../../api/collection";
 import { clusters, vms, type Cluster, type VM } from "../../api/store";
+import { ChangeDialog } from "../../parts/ChangeDialog";
 import { navigate } from "../../router";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
@@ -48,16 +49,16 @@ export function nodeActions(vm: VM): Action[] {
     </FormDialog>
   );
   const replace = (
-    <FormDialog
+    <ChangeDialog
       title={t.node.replaceTitle(vm.name)}
       description={t.node.replaceHelp}
       verb={t.node.replace}
-      send={(values) =>
+      change={(api, values) =>
         api.POST("/v1/clusters/{id}/nodes/{node}/replace", { params, body: drainFrom(values) })
       }
     >
       <DrainOptions />
-    </FormDialog>
+    </ChangeDialog>
   );
   const isIdle = !cluster.runningAction && !cluster.runningRestart;
   return [

@@ -8,7 +8,9 @@ import { Input, type Values } from "../../ui/Form";
 type Option = Schema["ClusterOption"];
 type Value = string | number;
 
-const optionsOf = (cluster: Cluster) => kindOf(cluster)?.options ?? [];
+/** optionsOf leaves out deletion protection, which the page offers in the same way for all objects. */
+const optionsOf = (cluster: Cluster) =>
+  kindOf(cluster)?.options?.filter(({ name }) => name !== "deletionProtection") ?? [];
 
 const valueOf = (cluster: Cluster, option: Option) =>
   cluster[option.name as keyof Cluster] as Value | undefined;

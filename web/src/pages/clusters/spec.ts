@@ -58,6 +58,7 @@ export const withType = (type: string): Choices => ({
 export function choicesInAddress(): Choices {
   const text = (name: keyof Spec) => param(name) || undefined;
   const number = (name: keyof Spec) => (text(name) ? Number(text(name)) : undefined);
+  const flag = (name: keyof Spec) => (text(name) ? text(name) === "true" : undefined);
   function dictionary<T>(name: keyof Spec, parse: (value: string) => T) {
     const pairs = [...new URLSearchParams(param(name))].map(([key, value]) => [key, parse(value)] as const);
     return pairs.length > 0 ? Object.fromEntries(pairs) : undefined;
@@ -77,7 +78,8 @@ export function choicesInAddress(): Choices {
     vmNetworkId: text("vmNetworkId"),
     podCidr: text("podCidr"),
     serviceCidr: text("serviceCidr"),
-    converged: text("converged") ? text("converged") === "true" : undefined,
+    converged: flag("converged"),
+    deletionProtection: flag("deletionProtection"),
     antiAffinity: text("antiAffinity") === "strict" ? "strict" : undefined,
     addOns: text("addOns")
       ?.split(",")

@@ -3,12 +3,13 @@ import { api, on } from "../../api/client";
 import { can } from "../../api/collection";
 import { clusters, projectName, vms, vmsOn, type Host, type VM } from "../../api/store";
 import { shellWord } from "../../format";
+import { ChangeDialog } from "../../parts/ChangeDialog";
 import { linkTo } from "../../parts/links";
 import { canMove, drainBlockers, drainOf, immovableOn, whyItStays } from "../../parts/states";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { SameCommand } from "../../ui/Copy";
-import { FormDialog, openDialog } from "../../ui/Dialog";
+import { openDialog } from "../../ui/Dialog";
 import { Notice } from "../../ui/Notice";
 
 const canChangeIn = (host: Host, ...states: string[]) => can("change", host) && states.includes(host.state);
@@ -44,16 +45,16 @@ function Drain({ host }: { host: Host }) {
   const moving = vmsOn(host.id).filter((vm) => !vm.deleting && canMove(vm) && (!vm.solo || vm.spare));
   const standalone = moving.filter((vm) => !vm.clusterId && !vm.spare).length;
   return (
-    <FormDialog
+    <ChangeDialog
       title={`${t.host.drain} ${host.name}`}
       description={t.host.drainHelp(moving.length - standalone)}
       verb={t.host.drain}
-      send={() => api.POST("/v1/hosts/{id}/enter_maintenance", on(host))}
+      change={(api) => api.POST("/v1/hosts/{id}/enter_maintenance", on(host))}
     >
       {standalone > 0 && <p>{t.host.standalone(standalone)}</p>}
       <Immovable list={immovableOn(host)} />
       <SameCommand text={`pleiad host enter-maintenance ${shellWord(host.name)}`} />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 

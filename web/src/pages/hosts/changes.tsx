@@ -28,7 +28,7 @@ export function upkeepActions(host: Host): Action[] {
   return [
     { label: t.host.check, icon: Stethoscope, when, run: () => openDialog(<Check host={host} />) },
     { label: t.host.refresh, icon: RefreshCw, when, run: refresh },
-    deleteAction(host, t.host.deleteHelp, () => api.DELETE("/v1/hosts/{id}", on(host)), {
+    deleteAction(host, t.host.deleteHelp, (api) => api.DELETE("/v1/hosts/{id}", on(host)), {
       blocker: stillHas(host, { vms: vmsOn(host.id) }),
     }),
   ];

@@ -1,10 +1,9 @@
-import { Pause, Play, Settings as Icon } from "lucide-preact";
+import { Pause, Play } from "lucide-preact";
 import { api, theDeployment } from "../../api/client";
 import { deployments, type Deployment } from "../../api/store";
 import { canOnSystem } from "../../api/stream";
 import { words } from "../../input";
 import { OvercommitInput } from "../../parts/fields";
-import type { Destination } from "../../parts/section";
 import { Webhooks } from "../../parts/Webhooks";
 import { fileAction } from "../../parts/files";
 import { t } from "../../text";
@@ -12,21 +11,14 @@ import type { Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Input, type Values } from "../../ui/Form";
 import { Loading, Page } from "../../ui/Page";
-import { Outbound } from "../later";
 import { ClusterTypes } from "./ClusterTypes";
+import Outbound from "./Outbound";
 import { SelfService } from "./SelfService";
 import { changeSettings, Setting } from "./Setting";
 
 const text = t.settings;
-export const settingsPage: Destination = {
-  ...text,
-  path: "/settings",
-  icon: Icon,
-  allowed: () => canOnSystem("view"),
-  List: Settings,
-};
 
-function Settings() {
+export default function Settings() {
   const [deployment] = deployments.all;
   if (!deployment) return <Loading />;
   return (

@@ -30,9 +30,9 @@ import {
 import { ClusterTable, DiskTable, VMTable } from "../../parts/tables";
 import { Webhooks } from "../../parts/Webhooks";
 import { t } from "../../text";
-import type { Action } from "../../ui/Actions";
+import { perform, type Action } from "../../ui/Actions";
 import { FormDialog, openDialog } from "../../ui/Dialog";
-import { Select, type Values } from "../../ui/Form";
+import { Checkbox, Select, type Values } from "../../ui/Form";
 import { MeterLegend, Share } from "../../ui/Meter";
 import { Card, Page, Tabs } from "../../ui/Page";
 import type { Column } from "../../ui/Table";
@@ -78,7 +78,7 @@ function ProjectPage({ of: project }: { of: Project }) {
   const { limits, tenantTicketId } = project.resourceTicket;
   const actions: Action[] = [
     quotaAction(project, limits, "projects", tickets.get(tenantTicketId)?.limits),
-    deleteAction(project, t.project.deleteHelp, () => api.DELETE("/v1/projects/{id}", on(project)), {
+    deleteAction(project, t.project.deleteHelp, (api) => api.DELETE("/v1/projects/{id}", on(project)), {
       blocker: stillHas(project, { clusters: clustersIn(id), vms: vmsIn(id), disks: disksIn(id) }),
     }),
     { ...createClusterAction(`?project=${id}`), variant: "primary", when: can("create", project) },
@@ -90,6 +90,7 @@ function ProjectPage({ of: project }: { of: Project }) {
           <QuotaMeters quota={live.quota} />
         </Card>
       )}
+      {can("grant", project) && <DefaultProtection project={project} />}
       <Tabs
         clusters={<ClusterTable rows={clustersIn(id)} />}
         vms={<VMTable rows={vmsIn(id)} />}
@@ -98,6 +99,22 @@ function ProjectPage({ of: project }: { of: Project }) {
         webhooks={can("grant", project) && <Webhooks scope={{ projectId: id }} editable />}
       />
     </Page>
+  );
+}
+
+function DefaultProtection({ project }: { project: Project }) {
+  const checked = Boolean(project.defaultDeletionProtection);
+  const run = () =>
+    api.PUT("/v1/projects/{id}/default_protection", {
+      ...on(project),
+      body: { deletionProtection: !checked },
+    });
+  return (
+    <Checkbox
+      label={t.deletionProtection.projectDefault}
+      checked={checked}
+      onChange={() => perform({ run })}
+    />
   );
 }
 

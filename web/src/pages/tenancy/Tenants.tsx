@@ -1,5 +1,5 @@
 import { Plus, Users } from "lucide-preact";
-import { api, on, type Schema } from "../../api/client";
+import { on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
 import { clustersIn, projectsOf, tenants, ticketsOf, vmsIn, type Tenant } from "../../api/store";
 import { canOnSystem } from "../../api/stream";
@@ -57,7 +57,7 @@ const columns: Column<Tenant>[] = [
 
 function TenantPage({ of: tenant }: { of: Tenant }) {
   const actions = [
-    deleteAction(tenant, t.tenant.deleteHelp, () => api.DELETE("/v1/tenants/{id}", on(tenant)), {
+    deleteAction(tenant, t.tenant.deleteHelp, (api) => api.DELETE("/v1/tenants/{id}", on(tenant)), {
       blocker: stillHas(tenant, { projects: projectsOf(tenant.id) }),
     }),
     createProjectAction(ticketsOf(tenant.id)),

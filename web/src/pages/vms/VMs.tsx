@@ -9,7 +9,15 @@ import { Conditions } from "../../parts/Conditions";
 import { projectOptions } from "../../parts/fields";
 import { linkTo } from "../../parts/links";
 import { Activity, useTasks } from "../../parts/Progress";
-import { deleteAction, detail, ListPage, section, stillHas, type Section } from "../../parts/section";
+import {
+  deleteAction,
+  detail,
+  ListPage,
+  protectAction,
+  section,
+  stillHas,
+  type Section,
+} from "../../parts/section";
 import { isNode, vmState } from "../../parts/states";
 import { vmColumns } from "../../parts/tables";
 import { Usage } from "../../parts/Usage";
@@ -119,7 +127,8 @@ function vmActions(vm: VM): Action[] {
       when: is("STOPPED") || is("STARTED"),
       run: () => openDialog(<ResizeVM vm={vm} />),
     },
-    deleteAction(vm, t.vm.deleteHelp, () => api.DELETE("/v1/vms/{id}", on(vm)), {
+    protectAction(vm, "vms"),
+    deleteAction(vm, t.vm.deleteHelp, (api) => api.DELETE("/v1/vms/{id}", on(vm)), {
       blocker: deleteBlocker(vm),
     }),
   ];

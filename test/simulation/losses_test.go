@@ -1,0 +1,57 @@
+package simulation
+
+import (
+	"slices"
+
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+func (l *ledger) announce(preview *model.ChangePreview) {
+	for _, loss := range preview.Losses {
+		for _, object := range loss.Objects {
+			l.announced = append(l.announced, object.ID)
+		}
+	}
+}
+
+// checkLosses looks for a deletion that protection should have refused, or that no preview has named.
+func checkLosses(w *world) {
+	cl := w.cluster()
+	switch {
+	case cl == nil:
+		return
+	case cl.State == model.ClusterPendingDelete && cl.DeletionProtection:
+		fail(ruleLoss, "a protected cluster is being deleted")
+	case cl.State == model.ClusterPendingDelete || w.harmed || w.delayed:
+		return
+	}
+
+	for _, n := range w.nodes {
+		isGoing := n.proven && n.vm.Deleting && !n.deleted
+		if isGoing && !slices.Contains(w.announced, n.vm.ID) && !joinedDuringATask(w, n) {
+			fail(ruleLoss, "%s is deleted, although no preview has named it", n.name())
+		}
+	}
+}
+
+// joinedDuringATask reports whether a node is younger than a request that is still running, whose preview could not know it.
+func joinedDuringATask(w *world, n *node) bool {
+	return slices.ContainsFunc(openTasks(w), func(t *model.Task) bool { return t.ID < n.vm.ID }) // ids grow with time
+}
+
+// checkLastBackup is called when a task has succeeded.
+func checkLastBackup(w *world, a accepted) {
+	if a.task.Operation != model.OpDeleteCluster && a.task.Operation != model.OpRestore {
+		return
+	}
+
+	all, _, err := store.ClusterBackups.List(w.store, store.Query{})
+	check(err)
+	isSaved := slices.ContainsFunc(all, func(b *model.ClusterBackup) bool {
+		return b.Precedes != "" && b.State == model.StateReady && w.saved[b.ID].includes(a.acknowledged)
+	})
+	if a.wasSettled && !w.harmed && !w.delayed && !isSaved {
+		fail(ruleLoss, "no last backup has the writes from before %q", a.line)
+	}
+}
