@@ -23,7 +23,7 @@ func TestMistakes(t *testing.T) {
 func followAdvice(t *testing.T, b *box, args ...string) {
 	t.Helper()
 	began := time.Now()
-	out := b.run(t, 15*time.Minute, append(args, "-o", "table")...)
+	out := b.run(t, 15*time.Minute, append(args, "--yes", "-o", "table")...)
 	advice := regexp.MustCompile(`run "pleiad ([^"]+)"`).FindAllStringSubmatch(out, -1)
 	if advice == nil {
 		t.Fatalf("got %s, want a command that undoes it", out)
