@@ -49,7 +49,7 @@ func (p planning) complete(ctx context.Context, config attributes) error {
 
 	if len(p.state) > 0 {
 		p.keepOutputs()
-		p.noteVolumes(p.state)
+		p.noteDeletion(p.state)
 		if err := p.decideReplacement(ctx); err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func (p planning) complete(ctx context.Context, config attributes) error {
 		p.coming.Store(key.Folded(), true)
 	}
 
-	if err := p.checkVolumes(key); err != nil {
+	if err := cmp.Or(p.checkVolumes(key), p.checkProtection(key)); err != nil {
 		return err
 	}
 	return p.preview(ctx, key)
@@ -79,12 +79,26 @@ func (p planning) decideRenaming(key manifest.Key) {
 	}
 }
 
-// noteVolumes remembers what the deletion of a cluster would do, because Terraform plans the successor of a tainted
+// noteDeletion remembers what the deletion of an object would do, because Terraform plans the successor of a tainted
 // or replaced resource without its state.
-func (n noun) noteVolumes(state attributes) {
+func (n noun) noteDeletion(state attributes) {
 	if as[bool](state[attrDeleteVolumes]) {
 		n.deletingVolumes.Store(strings.ToLower(state.text(attrID)), true)
 	}
+	if as[bool](state["deletion_protection"]) {
+		n.protected.Store(n.protectedKey(state.text(attrID)), true)
+	}
+}
+
+func (n noun) protectedKey(path string) string { return n.kind.Noun() + " " + strings.ToLower(path) }
+
+// checkProtection refuses the successor of a protected object, before Terraform destroys what depends on that.
+func (p planning) checkProtection(key manifest.Key) error {
+	if _, protected := p.protected.Load(p.protectedKey(key.Path())); !protected || len(p.state) > 0 {
+		return nil
+	}
+	return errors.New(`it would be replaced, but it has deletion protection; ` +
+		`if it really must go, apply deletion_protection = false by itself first, after "untaint" if it is tainted`)
 }
 
 // checkVolumes refuses a replacement that would delete volumes against the configuration. Terraform carries a

@@ -41,6 +41,8 @@ type pleiad struct {
 	renaming sync.Map
 	// deletingVolumes has the paths in lower case of the clusters whose states have delete_volumes.
 	deletingVolumes sync.Map
+	// protected has the objects whose states have deletion_protection; see protectedKey.
+	protected sync.Map
 	// gone has the ids of the objects that are known to be deleted.
 	gone sync.Map
 }

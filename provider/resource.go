@@ -168,7 +168,7 @@ func (r objectResource) Read(ctx context.Context, req resource.ReadRequest, resp
 		return
 	}
 
-	r.noteVolumes(state)
+	r.noteDeletion(state)
 	resp.Diagnostics.Append(noteSeen(ctx, resp.Private, c)...)
 	resp.State.Raw = state.object(req.State.Raw.Type())
 }

@@ -55,7 +55,7 @@ targets:
       - {name: postgresql-alone, minutes: 15, paths: kinds/postgresql/, with: {RUN: TestDatabases/postgresql1}}
       - {name: valkey, minutes: 15, paths: kinds/valkey/ test/e2e/valkey_, with: {RUN: TestDatabases/valkey}}
       - {name: meetings, minutes: 10, paths: test/e2e/arbiter_ internal/control/cluster/servicing/, with: {RUN: TestOperationsMeet}}
-      - {name: mistakes, minutes: 15, paths: test/e2e/mistakes_ internal/control/cluster/backups/, with: {RUN: TestMistakes}}
+      - {name: mistakes, minutes: 20, paths: test/e2e/mistakes_ internal/control/cluster/backups/ internal/control/cluster/deleted/, with: {RUN: TestMistakes}}
 
   - target: test-lost-quorum
     shows: Kubernetes and each kind with a script `revive` recover from one survivor of three, and from a backup

@@ -10,6 +10,9 @@ import (
 // CodeBackupNotFound means that a cluster backup, or its file, does not exist.
 const CodeBackupNotFound Code = "BackupNotFound"
 
+// CodeVolumesGone warns of volumes that a backup has claims for, and that no longer exist.
+const CodeVolumesGone Code = "VolumesGone"
+
 // CodeVolumesWithoutClaim warns of volumes that a restored cluster no longer knows.
 const CodeVolumesWithoutClaim Code = "VolumesWithoutClaim"
 

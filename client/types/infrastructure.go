@@ -394,6 +394,10 @@ type Deployment struct {
 	CreatorOwns *bool `json:"creatorOwns,omitempty"`
 	// Address limit that new tenants get.
 	AddressLimit string `json:"addressLimit,omitempty"`
+	// Days for which deleted clusters, VMs and disks are kept. Omitted if undo is off.
+	UndoDays int `json:"undoDays,omitempty"`
+	// Size of the deleted disks that are kept for each tenant. Omitted if there is no limit.
+	UndoLimitGB int `json:"undoLimitGb,omitempty"`
 }
 
 // AuthInfo tells clients how to authenticate.

@@ -28,6 +28,20 @@ type ClusterDeleteOptions struct {
 	Volumes bool
 	// SkipLastBackup takes no backup first.
 	SkipLastBackup bool
+
+	others otherFields
+}
+
+// UnmarshalJSON keeps the fields that this type does not have.
+func (v *ClusterDeleteOptions) UnmarshalJSON(data []byte) error {
+	type plain ClusterDeleteOptions
+	return v.others.unmarshal(data, (*plain)(v))
+}
+
+// MarshalJSON also writes the fields that UnmarshalJSON has kept.
+func (v ClusterDeleteOptions) MarshalJSON() ([]byte, error) {
+	type plain ClusterDeleteOptions
+	return v.others.marshal(plain(v))
 }
 
 // Query returns the end of the path that asks for the options. It is empty, or starts with a question mark.

@@ -153,6 +153,10 @@ type DeploymentUpdateSpec struct {
 	CreatorOwns *bool `json:"creatorOwns,omitempty"`
 	// Address limit of new tenants: a percentage, a number, or none. Empty returns to the default of 50%. Unchanged if omitted.
 	AddressLimit *string `json:"addressLimit,omitempty"`
+	// Days for which later deletions can be undone, up to 365. 0 turns undo off. Unchanged if omitted.
+	UndoDays *int `json:"undoDays,omitempty"`
+	// Size of the deleted disks that are kept for each tenant. 0 removes the limit. Unchanged if omitted.
+	UndoLimitGB *int `json:"undoLimitGb,omitempty"`
 }
 
 // ClusterCreateSpec creates a cluster.
@@ -283,6 +287,8 @@ type Info struct {
 	ShippedKinds []ShippedKind `json:"shippedKinds,omitempty"`
 	// Keys of a host's metadata that each driver understands.
 	DriverSettings map[string][]HostSetting `json:"driverSettings,omitempty"`
+	// Days for which a deletion can be undone; 0 if undo is off.
+	UndoDays *int `json:"undoDays,omitempty"`
 }
 
 // SystemStatus is the status of the system and its components.

@@ -22,7 +22,7 @@ func detailOf(body any) any {
 	switch b := body.(type) {
 	case model.TenantCreateSpec, model.ProjectCreateSpec, model.DiskAssignOperation, model.ClusterRecoverOperation, model.AddressLimitSpec,
 		model.ResourceTicketCreateSpec, model.LimitsSpec, map[string]model.QuotaStatus, model.ClusterActionSpec, model.ClusterLoginSpec,
-		model.ClusterRestoreOperation:
+		model.ClusterRestoreOperation, model.DeletedRestoreSpec:
 		return body
 	case model.UserUpdateSpec:
 		return map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
@@ -42,6 +42,7 @@ func detailOf(body any) any {
 			CreatorOwns: b.CreatorOwns, AddressLimit: b.AddressLimit, Passwords: redactPasswords(b.Passwords),
 			WebhookProxyHosts: ifSet(b.WebhookProxyHosts, func(all []string) []string { names, _ := webhook.CheckProxyHosts(all); return names }),
 			CPUOvercommit:     b.CPUOvercommit, WebhookNetworks: ifSet(b.WebhookNetworks, redactHosts),
+			UndoDays: b.UndoDays, UndoLimitGB: b.UndoLimitGB,
 		}
 	case model.WebhookCreateSpec:
 		detail := map[string]any{"host": omitted, "signed": b.Secret != ""}

@@ -142,6 +142,7 @@ func deleteClusterRoute(s *server) {
 		}
 
 		options := model.ClusterDeleteOptions{Volumes: in.Volumes == "delete", SkipLastBackup: in.SkipLastBackup}
+		options.ByOthers = !rightsOf(ctx).allows(ctx, policy.Grant, place{noun: clusters.kind, id: in.ID, clusterID: in.ID})
 		noteOf(ctx).entry.Detail = deletionDetail(options)
 		return answerTask(ctx, s)(s.Clusters.Delete(ctx, in.ID, options))
 	})

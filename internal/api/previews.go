@@ -41,6 +41,8 @@ var destructive = []string{
 	"PUT /v1/system/backup-storage",
 	"DELETE /v1/vms/{id}",
 	"DELETE /v1/disks/{id}",
+	"DELETE /v1/deleted/{id}",
+	"DELETE /v1/subnets/{id}",
 	"DELETE /v1/images/{id}",
 	"POST /v1/images/{id}/roll_out",
 	"DELETE /v1/flavors/{id}",

@@ -23,6 +23,8 @@ type place struct {
 	personal bool
 	// disk is set for persistent disks.
 	disk *model.Disk
+	// owners own the object while they contribute to its project.
+	owners []string
 }
 
 func sharedPlace[T any](*T) place { return place{shared: true} }
@@ -121,7 +123,7 @@ func (r *rights) permissions(o policy.Object) []policy.Permission {
 
 // object collects the scopes around a place. One that cannot be read grants nothing.
 func (r *rights) object(ctx context.Context, at place) policy.Object {
-	o := policy.Object{Noun: at.noun, Name: cmp.Or(at.name, at.id), Shared: at.shared}
+	o := policy.Object{Noun: at.noun, Name: cmp.Or(at.name, at.id), Shared: at.shared, MemberOwners: at.owners}
 	add := func(noun, name string, bindings []model.RoleBinding) {
 		o.Scopes = append(o.Scopes, policy.Scope{Noun: noun, Name: name, Bindings: bindings})
 	}

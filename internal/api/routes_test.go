@@ -145,6 +145,8 @@ func TestServiceCalls(t *testing.T) {
 		"DELETE /v1/hosts/{id}":                            "DeleteHost host",
 		"DELETE /v1/machines/{id}":                         "DeleteMachine machine",
 		"POST /v1/hosts/{id}/release":                      "ReleaseHost host",
+		"DELETE /v1/deleted/{id}":                          "Purge deleted",
+		"POST /v1/deleted/{id}/restore":                    "Restore deleted",
 		"DELETE /v1/orphans/{id}":                          "RemoveOrphan orphan",
 		"POST /v1/subnets":                                 "CreateSubnet a",
 		"DELETE /v1/subnets/{id}":                          "DeleteSubnet subnet",

@@ -327,6 +327,11 @@ var rules = map[string]rule{
 	"PATCH /v1/backups/{id}":                   need(policy.Delete, clusterBackups),
 	"PUT /v1/projects/{id}/default_protection": need(policy.Grant, projects),
 
+	"GET /v1/deleted":               anyUser,
+	"GET /v1/deleted/{id}":          need(policy.View, deleted),
+	"POST /v1/deleted/{id}/restore": need(policy.Change, deleted), // see also requireTarget
+	"DELETE /v1/deleted/{id}":       need(policy.Delete, deleted),
+
 	"GET /v1/webhooks":                anyUser,
 	"POST /v1/webhooks":               onSystem(policy.Create),
 	"POST /v1/projects/{id}/webhooks": need(policy.Grant, projects), // it lets an outsider see the clusters' health

@@ -103,7 +103,7 @@ func newNounServer(cfg Config) *server {
 		s.log = slog.New(slog.DiscardHandler)
 	}
 	s.metrics = newMetrics(cfg.Metrics)
-	s.objects = objects{cfg.Store, cfg.Overrides, cfg.Observer, cfg.Webhooks, cfg.Images}
+	s.objects = objects{cfg.Store, cfg.Overrides, cfg.Observer, cfg.Webhooks, cfg.Images, cfg.Deleted}
 	s.huma = huma.NewAPI(s.humaConfig(), adapter{s})
 	for _, n := range nouns {
 		s.locators[n.noun.describe().kind] = n.noun

@@ -19,6 +19,7 @@ var nouns = []entry{
 	{machines, machineRoutes},
 	{datastores, datastoreRoutes},
 	{orphans, orphanRoutes},
+	{deleted, deletedRoutes},
 	{portGroups, portGroupRoutes},
 	{subnets, subnetRoutes},
 	{deployments, deploymentRoutes},
@@ -51,6 +52,7 @@ type Services struct {
 	Hosts           Hosts
 	Machines        Machines
 	Orphans         Orphans
+	Deleted         Deleted
 	Subnets         Subnets
 	Deployments     Deployments
 	AddOns          AddOns
@@ -113,6 +115,7 @@ func ServicesOf(c *control.Controller) Services {
 		Hosts:           c.Hosts,
 		Machines:        c.Machines,
 		Orphans:         c.Orphans,
+		Deleted:         c.Deleted,
 		Subnets:         c.Subnets,
 		Deployments:     c.Deployment,
 		AddOns:          c.AddOns,

@@ -66,6 +66,7 @@ type (
 	fakeZones       struct{ *calls }
 	fakeHosts       struct{ *calls }
 	fakeOrphans     struct{ *calls }
+	fakeDeleted     struct{ *calls }
 	fakeSubnets     struct{ *calls }
 	fakeDeployments struct{ *calls }
 	fakeClusters    struct{ *calls }
@@ -195,6 +196,16 @@ func (f fakeHosts) SyncHost(_ context.Context, id string) (*model.Task, error) {
 	return f.record("SyncHost " + id)
 }
 func (f fakeHosts) SyncHosts(context.Context) (*model.Task, error) { return f.record("SyncHosts") }
+
+func (f fakeDeleted) Restore(_ context.Context, id string, _ model.DeletedRestoreSpec) (*model.Task, error) {
+	return f.record("Restore " + id)
+}
+
+func (f fakeDeleted) Purge(_ context.Context, id string) (*model.Task, error) {
+	return f.record("Purge " + id)
+}
+
+func (fakeDeleted) Source(string) (string, error) { return "3 data disks", nil }
 
 func (f fakeOrphans) RemoveOrphan(_ context.Context, id string) (*model.Task, error) {
 	return f.record("RemoveOrphan " + id)

@@ -45,6 +45,7 @@ type objects struct {
 	observer  Observer // may be nil
 	webhooks  Webhooks
 	images    Images
+	deleted   Deleted
 }
 
 // stored reads a noun from a collection of the store. indexes lists the collection's

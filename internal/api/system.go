@@ -22,7 +22,13 @@ func systemRoutes(s *server) {
 	read(s, operation("getAvailable", "GET /v1/available", systemTag, "Check that the API is available"),
 		func(context.Context) (Available, error) { return Available{}, nil })
 	read(s, operation("getInfo", "GET /v1/info", systemTag, "Show the version of the server"),
-		func(context.Context) (model.Info, error) { return currentInfo(s) })
+		func(ctx context.Context) (model.Info, error) {
+			info, err := currentInfo(s)
+			if d, _ := theDeployment(ctx, s.objects); d != nil {
+				info.UndoDays = &d.UndoDays
+			}
+			return info, err
+		})
 	read(s, operation("getStatus", "GET /v1/status", systemTag, "Show the state of the system's components"),
 		func(ctx context.Context) (model.SystemStatus, error) {
 			status, err := s.Status(ctx)

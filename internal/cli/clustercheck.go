@@ -26,12 +26,18 @@ func clusterCheck(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		info, err := api.System.Version(ctx)
+		if err != nil {
+			return err
+		}
+
 		reports := []health.Report{}
 		for _, cl := range all {
 			facts, err := factsOf(ctx, api, &cl)
 			if err != nil {
 				return fmt.Errorf("check cluster %s: %w", cl.Name, err)
 			}
+			facts.UndoIsOff = info.UndoDays != nil && *info.UndoDays == 0
 			reports = append(reports, health.Check(facts))
 		}
 		if err := printReports(s.out, reports); err != nil {

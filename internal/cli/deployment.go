@@ -49,6 +49,7 @@ var deployments = resource[types.Deployment, client.Deployments]{
 	forPeople: append([]column[types.Deployment]{
 		{"Creator owns", func(d types.Deployment) string { return strconv.FormatBool(d.CreatorOwns != nil && *d.CreatorOwns) }},
 		{"Address limit", func(d types.Deployment) string { return d.AddressLimit }},
+		{"Undo", undoText},
 		{"CPU overcommit", func(d types.Deployment) string {
 			return overcommitText(d.CPUOvercommit, d.EffectiveCPUOvercommit, "default")
 		}},
@@ -137,6 +138,8 @@ func deploymentUpdate(s *session) *cobra.Command {
 	var separate, creatorOwns bool
 	var prometheus, addressLimit string
 	var overcommit float64
+	var undoDays int
+	var undoLimit string
 	var webhookNetworks, webhookProxyHosts string
 	c := &cobra.Command{
 		Use: "update [ID]", Short: "Change the settings of the installation", Args: args(0, 1),
@@ -167,6 +170,16 @@ are. An empty value removes a setting.`,
 		}
 		if c.Flags().Changed("address-limit") {
 			spec.AddressLimit, egress = &addressLimit, flags.update
+		}
+		if c.Flags().Changed("undo-days") {
+			spec.UndoDays, egress = &undoDays, flags.update
+		}
+		if c.Flags().Changed("undo-limit") {
+			gigabytes, err := input.Gigabytes(undoLimit)
+			if err != nil {
+				return usagef("--undo-limit: %v", err)
+			}
+			spec.UndoLimitGB, egress = new(int(gigabytes)), flags.update
 		}
 		if c.Flags().Changed("prometheus-url") {
 			spec.PrometheusURL, egress = &prometheus, flags.update
@@ -199,6 +212,8 @@ are. An empty value removes a setting.`,
 	c.Flags().StringVar(&webhookNetworks, "webhook-networks", "", "comma-separated `LIST` of private addresses and ranges that webhooks may connect to")
 	c.Flags().BoolVar(&separate, "separate-tenants", false, "place system containers only on hosts that have none of another tenant")
 	c.Flags().BoolVar(&creatorOwns, "creator-owns", false, "make the creator of a new cluster its owner; on until you pass --creator-owns=false")
+	c.Flags().IntVar(&undoDays, "undo-days", 0, "`DAYS` for which later deletions can be undone; 0 turns undo off")
+	c.Flags().StringVar(&undoLimit, "undo-limit", "", "size in `GB` of the deleted disks that are kept for each tenant; 0 for no limit")
 	c.Flags().StringVar(&addressLimit, "address-limit", "", "`LIMIT` on the addresses of new tenants in each shared subnet, such as 25%, 20 or none; empty for "+types.DefaultAddressLimit)
 	return c
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,15 +111,23 @@ func printLosses(s *session, p *types.ChangePreview) {
 	}
 }
 
-// sayLastBackup names the backup that a task has taken first, with the command that brings it back.
-func sayLastBackup(p *printer, t types.Task, cluster string) {
+// sayUndo names the command that undoes a task, if there is one.
+func sayUndo(p *printer, t types.Task, cluster string) {
+	var backup, deleted string
 	for _, step := range t.Steps {
-		switch name := step.Options[types.OptionBackup]; {
-		case name == "" || step.Operation != types.StepLastBackup:
-		case t.Operation == model.OpDeleteCluster:
-			p.say("To get its data back, run \"pleiad cluster create --from-backup %s --name %s\"", name, cluster)
-		default:
-			p.say("To undo the restore, run \"pleiad cluster backup restore %s\"", name)
+		deleted = cmp.Or(deleted, step.Options[types.OptionUndo])
+		if step.Operation == types.StepLastBackup {
+			backup = step.Options[types.OptionBackup]
 		}
+	}
+
+	switch {
+	case deleted != "" && t.State == types.TaskCompleted:
+		p.say("To undo the deletion, run \"pleiad deleted restore %s\"", deleted)
+	case backup == "":
+	case t.Operation == model.OpDeleteCluster:
+		p.say("To get its data back, run \"pleiad cluster create --from-backup %s --name %s\"", backup, cluster)
+	default:
+		p.say("To undo the restore, run \"pleiad cluster backup restore %s\"", backup)
 	}
 }

@@ -70,6 +70,9 @@ func (r resource[T, C]) text() string {
 	if r.noun == "vm" {
 		return "VM"
 	}
+	if r.noun == "deleted" {
+		return "deleted object"
+	}
 	return strings.ReplaceAll(r.noun, "-", " ")
 }
 

@@ -31,7 +31,7 @@ func (w *taskWaiter) finish(ctx context.Context, task *types.Task, label string)
 		return err
 	}
 
-	defer sayLastBackup(w.out, done, label)
+	defer sayUndo(w.out, done, label)
 	return w.out.printTask(done)
 }
 

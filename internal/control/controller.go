@@ -21,6 +21,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/deleted"
 	"github.com/pleiad/pleiad/internal/control/cluster/endpoints"
 	"github.com/pleiad/pleiad/internal/control/cluster/logins"
 	"github.com/pleiad/pleiad/internal/control/cluster/losses"
@@ -142,6 +143,7 @@ type Controller struct {
 	Disks      *disks.Service
 	Volumes    *volumes.Service
 	Protection *protection.Service
+	Deleted    *deleted.Service
 	Orphans    *orphans.Service
 	Clusters   *clusters.Service
 	Actions    *actions.Service
@@ -267,6 +269,7 @@ func New(cfg Config) *Controller {
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core), servicing.RestartFollower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
 	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket}, buckets.Sweeper{Registry: storage})
+	runner.Register(&deleted.Reconciler{Base: base, Sessions: sessions, Audit: recorder.Record})
 	sender := webhooks.NewSender(base, cfg.StoreEndpoints)
 	runner.Register(webhooks.Announcer{Base: base, Observer: observed}, webhooks.Courier{Base: base, Sender: sender}, webhooks.Sweeper{Base: base})
 	runner.Register(audit.Failures{Recorder: recorder}, drift.Reconciler{Types: core.Types()})
@@ -304,6 +307,7 @@ func New(cfg Config) *Controller {
 		Disks:      diskService,
 		Volumes:    &volumes.Service{Base: base, Disks: diskService, VMs: vmService, Tenancy: tenancy},
 		Protection: &protection.Service{Base: base, Writer: users, Upgraded: cfg.Store.Upgraded},
+		Deleted:    &deleted.Service{Base: base, Writer: users, Ledger: ledger, Clusters: clusterService, Backups: backupCore},
 		Losses:     &losses.Assessor{Backups: backupCore},
 		Orphans:    &orphans.Service{Base: base, Writer: users},
 		Monitoring: monitor,

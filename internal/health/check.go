@@ -32,6 +32,8 @@ type Facts struct {
 	Backups []model.ClusterBackup
 	// Kind describes the cluster's type as its image has it. It is empty if that is not known.
 	Kind model.ClusterKind
+	// UndoIsOff is set if the installation keeps nothing that is deleted.
+	UndoIsOff bool
 }
 
 // Finding is one thing that is wrong with a cluster, or worth knowing.
@@ -59,7 +61,7 @@ func Check(f Facts) Report {
 	all := f.task()
 	// Nobody expects a cluster to work before it is built, or while it is being deleted.
 	if state := f.Cluster.State; state != model.ClusterCreating && Watched(f.Cluster) && !NeverReady(f.Cluster) {
-		all = slices.Concat(all, oncePerNode(f.conditions(), f.nodes()), f.addOns(), f.backups())
+		all = slices.Concat(all, oncePerNode(f.conditions(), f.nodes()), f.addOns(), f.backups(), f.undo())
 	}
 	if i := slices.IndexFunc(f.Cluster.Conditions, lostQuorum); i >= 0 && Watched(f.Cluster) {
 		all = []Finding{f.findingOf(f.Cluster.Conditions[i])} // all others follow from it, and their advice would not work
@@ -225,6 +227,14 @@ func (f Facts) backups() []Finding {
 		return []Finding{finding}
 	}
 	return nil
+}
+
+func (f Facts) undo() []Finding {
+	if !f.UndoIsOff {
+		return nil
+	}
+	action := fmt.Sprintf("ask an operator to run 'pleiad deployment update --undo-days %d'", model.DefaultUndoDays)
+	return []Finding{{Note, "undo", "Undo", "undo is off, so deleted disks and volumes are gone at once", action}}
 }
 
 func spanText(d time.Duration) string {

@@ -139,6 +139,9 @@ type Cluster struct {
 	NewerImage *NewerImage `json:"newerImage,omitempty" doc:"Newest image that supersedes the cluster's. Omitted unless that one is outdated."`
 	// DeleteVolumes is set when the cluster is being deleted together with its volumes.
 	DeleteVolumes bool `json:"deleteVolumes,omitempty" client:"-"`
+	Undo          Undo `json:"undo,omitzero" client:"-"`
+	// Founders are the ids of the data disks with which a restored cluster starts. Until their nodes serve, the rest of their groups wait.
+	Founders []string `json:"founders,omitempty" client:"-"`
 	// TaskID is the running task, if any.
 	TaskID string `json:"taskId,omitempty"`
 	// MaintenanceTime is when a user last requested a refresh of the cluster.

@@ -41,6 +41,8 @@ type Disk struct {
 	// Protected is set when a cluster leaves the disk behind, until an owner assigns or unassigns it.
 	Protected    bool     `json:"protected,omitempty" doc:"Whether only owners may use, change and delete the disk, because it has the data of a former cluster."`
 	FormerOwners []string `json:"formerOwners,omitempty" doc:"Owners of that cluster. They own a protected disk while they contribute to its project."`
+	// Former lets the restore of that cluster take the disk back.
+	Former FormerCluster `json:"former,omitzero" client:"-"`
 	// GrowingFromGB is the previous capacity, until the host has enlarged the disk.
 	GrowingFromGB int `json:"growingFromGb,omitempty"`
 	// Moving is the target while the disk is being copied to the host of a VM.
@@ -51,6 +53,7 @@ type Disk struct {
 	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the disk."`
 	// Deleting is set when the disk must be deleted.
 	Deleting   bool        `json:"deleting,omitempty"`
+	Undo       Undo        `json:"undo,omitzero" client:"-"`
 	Error      *Error      `json:"error,omitempty"`
 	Conditions []Condition `json:"conditions,omitempty"`
 }
@@ -106,7 +109,7 @@ func (d *Disk) IsDataDisk() bool { return d.NodeID != "" }
 // SetCluster records that the disk belongs to a cluster, or to none if cl is nil. The rest of the claim
 // stays, because a copy of a cluster has the same claims.
 func (d *Disk) SetCluster(cl *Cluster) {
-	d.Protected, d.FormerOwners = false, nil
+	d.Protected, d.FormerOwners, d.Former = false, nil, FormerCluster{}
 	if cl == nil {
 		d.ClusterID, d.ClusterName, d.NodeID, d.Blank = "", "", "", false
 		d.Data = DiskData{}

@@ -323,6 +323,8 @@ type Lease struct {
 	TenantID string `json:"tenantId,omitempty"`
 	// HostAssigned is that of the VM's interface. Such a lease does not count against the tenant's limit.
 	HostAssigned bool `json:"hostAssigned,omitempty"`
+	// Kept is set while the owner is a deleted VM. Such a lease counts against no limit, and gives way if no other address is free.
+	Kept bool `json:"kept,omitempty"`
 }
 
 // HostUsage is the ledger of a host: the capacity that its VMs have reserved. It is
@@ -400,6 +402,9 @@ type Deployment struct {
 	// CreatorOwns and AddressLimit are always set in answers.
 	CreatorOwns  *bool  `json:"creatorOwns,omitempty" doc:"Whether the creator of a new cluster becomes its owner."`
 	AddressLimit string `json:"addressLimit,omitempty" example:"50%" doc:"Address limit that new tenants get."`
+
+	UndoDays    int `json:"undoDays,omitempty" doc:"Days for which deleted clusters, VMs and disks are kept. Omitted if undo is off."`
+	UndoLimitGB int `json:"undoLimitGb,omitempty" doc:"Size of the deleted disks that are kept for each tenant. Omitted if there is no limit."`
 }
 
 // AuthInfo tells clients how to authenticate.

@@ -24,6 +24,8 @@ type ClusterDeleteOptions struct {
 	Volumes bool
 	// SkipLastBackup takes no backup first.
 	SkipLastBackup bool
+	// ByOthers is set by the server if the caller does not own the cluster.
+	ByOthers bool `client:"-"`
 }
 
 // Query returns the end of the path that asks for the options. It is empty, or starts with a question mark.

@@ -125,6 +125,9 @@ type DeploymentUpdateSpec struct {
 
 	CreatorOwns  *bool   `json:"creatorOwns,omitempty" doc:"Whether the creator of a new cluster becomes its owner. Unchanged if omitted."`
 	AddressLimit *string `json:"addressLimit,omitempty" maxLength:"16" example:"25%" doc:"Address limit of new tenants: a percentage, a number, or none. Empty returns to the default of 50%. Unchanged if omitted."`
+
+	UndoDays    *int `json:"undoDays,omitempty" doc:"Days for which later deletions can be undone, up to 365. 0 turns undo off. Unchanged if omitted."`
+	UndoLimitGB *int `json:"undoLimitGb,omitempty" doc:"Size of the deleted disks that are kept for each tenant. 0 removes the limit. Unchanged if omitted."`
 }
 
 // ClusterCreateSpec creates a cluster.
@@ -222,6 +225,8 @@ type Info struct {
 
 	ShippedKinds   []ShippedKind            `json:"shippedKinds,omitempty" doc:"Kinds whose images this release can build."`
 	DriverSettings map[string][]HostSetting `json:"driverSettings,omitempty" doc:"Keys of a host's metadata that each driver understands."`
+
+	UndoDays *int `json:"undoDays,omitempty" doc:"Days for which a deletion can be undone; 0 if undo is off."`
 }
 
 // SystemStatus is the status of the system and its components.

@@ -64,6 +64,9 @@ type VM struct {
 	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the VM."`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
+	Undo     Undo `json:"undo,omitzero" client:"-"`
+	// GuestID is the id that a restored VM had when it first booted.
+	GuestID string `json:"guestId,omitempty" client:"-"`
 	// Hardened is the value that Cluster.Hardened had when the node was created.
 	Hardened bool `json:"hardened,omitempty" client:"-"`
 	// Leaving is set when a node must be replaced by another one on another host.

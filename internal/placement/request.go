@@ -107,6 +107,8 @@ type Placement struct {
 	SpareID string
 	// Yields is that of the request, and Follows that of the node.
 	Yields, Follows bool
+	// Purges is set by a caller that found room only with the space of deleted objects.
+	Purges bool
 }
 
 // IsVM distinguishes a VM from a separate disk, which needs no memory.

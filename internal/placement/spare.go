@@ -7,7 +7,7 @@ import (
 )
 
 // Spare is a VM that has booted before anyone needs it. It can become a node that is like it, and
-// otherwise gives way to any node that has no room.
+// otherwise gives way to any node that has no room. One without memory is only space that can be freed.
 type Spare struct {
 	ID        string
 	HostID    string
@@ -75,10 +75,17 @@ func (at *attempt) ignoreSpares(spares []Spare) {
 		}
 		c := at.changeOf(e)
 		c.used = c.used.Sub(s.Resources)
-		c.vms--
-		c.sizes, c.spareDevices = CountSize(c.sizes, s.Size, -1), c.spareDevices.Add(s.Devices)
-		c.spares++
-		if i := slices.IndexFunc(e.Datastores, func(d Datastore) bool { return d.Name == s.Datastore }); i >= 0 {
+		if isVM(s.Resources) {
+			c.vms--
+			c.sizes, c.spareDevices = CountSize(c.sizes, s.Size, -1), c.spareDevices.Add(s.Devices)
+			c.spares++
+		}
+
+		switch i := slices.IndexFunc(e.Datastores, func(d Datastore) bool { return d.Name == s.Datastore }); {
+		case i < 0:
+		case e.Datastores[i].SharedID != "" && !isVM(s.Resources): // it makes room for any host
+			at.shared[e.Datastores[i].SharedID] -= s.Resources.Disk
+		default:
 			c.spareStores[i] += s.Resources.Disk
 		}
 	}

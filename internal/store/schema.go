@@ -185,6 +185,7 @@ var (
 			"hostId":    func(d *model.Disk) []string { return []string{d.HostID} },
 			"flavor":    func(d *model.Disk) []string { return []string{d.Flavor} },
 			"clusterId": func(d *model.Disk) []string { return []string{d.ClusterID} },
+			"former":    func(d *model.Disk) []string { return []string{d.Former.ID} },
 			"sourceId":  func(d *model.Disk) []string { return []string{d.SourceID} },
 			"volume": func(d *model.Disk) []string {
 				ids := []string{d.Volume}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"strings"
 
@@ -10,6 +11,8 @@ import (
 // Source reads and watches a store but cannot write to it. Every *Store is one.
 type Source interface {
 	Reader
+	// Upgraded reports whether all servers have this release.
+	Upgraded(ctx context.Context) (bool, error)
 	source() *Store
 }
 

@@ -10,7 +10,7 @@ var extras = []string{
 
 	// Values of fields. One constant stands for its group.
 	"AddOnPending", "ClientDir", "FlavorVM", "MachineDriver", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
-	"OptionBackup", "PrecedesDeletion", "StepLastBackup",
+	"OptionBackup", "OptionUndo", "PrecedesDeletion", "StepLastBackup",
 
 	"BackupSchedule.Interval", "BackupSchedule.Kept",
 	"Cluster.AddOn", "Cluster.LogRetention", "Cluster.NodeDiskGB", "Cluster.Pool",

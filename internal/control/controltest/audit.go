@@ -39,6 +39,8 @@ func (w *World) Dump() map[string]string {
 	add(w, all, "subnets", store.Subnets, func(v *model.Subnet) string { return v.ID })
 	add(w, all, "vms", store.VMs, func(v *model.VM) string { return v.ID })
 	add(w, all, "disks", store.Disks, func(v *model.Disk) string { return v.ID })
+	add(w, all, "deleted", store.Deleted, func(v *model.Deleted) string { return v.ID })
+	add(w, all, "remains", store.Remains, func(v *model.Remains) string { return v.ID })
 	add(w, all, "orphans", store.Orphans, func(v *model.Orphan) string { return v.ID })
 	add(w, all, "clusters", store.Clusters, func(v *model.Cluster) string { return v.ID })
 	add(w, all, "deployments", store.Deployments, func(v *model.Deployment) string { return v.ID })
@@ -186,6 +188,24 @@ func (w *World) AuditWithin(ctx context.Context) error {
 			}
 		}
 
+		// Deleted VMs and disks keep their space and their addresses until they are purged.
+		var kept []*model.VM
+		for _, r := range MustList(w, tx, store.Remains) {
+			_, err := store.Deleted.Get(tx, r.ID)
+			if isListed := r.Purged == "" && r.Undo.PartOf == ""; isListed != (err == nil) {
+				problems = append(problems, "the list of deleted objects is wrong about "+r.Name)
+			}
+			if r.Purged != "" || r.Cluster != nil {
+				continue
+			}
+
+			space := &model.Disk{CapacityGB: int(r.Reserved().Disk >> 30)}
+			space.SetPlace(r.Place())
+			if held = append(held, space); r.VM != nil {
+				kept = append(kept, r.VM)
+			}
+		}
+
 		// A host's usage is the sum of the reservations of its VMs and disks.
 		ledgers := map[string]*model.HostUsage{}
 		for _, u := range MustList(w, tx, ledger.HostUsages) {
@@ -263,7 +283,7 @@ func (w *World) AuditWithin(ctx context.Context) error {
 		for _, l := range floating {
 			want = append(want, l.Key()+" "+l.OwnerID)
 		}
-		for _, v := range holders {
+		for _, v := range slices.Concat(holders, kept) {
 			for _, n := range v.Networks {
 				if n.IPAddress == "" {
 					continue
@@ -316,6 +336,17 @@ func (w *World) AuditHosts() {
 	disks, _, err := store.Disks.List(w.Store, store.Query{})
 	if err != nil {
 		w.T.Fatal(err)
+	}
+	remains, _, err := store.Remains.List(w.Store, store.Query{})
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	for _, r := range remains {
+		if r.VM != nil {
+			want = append(want, r.VM.Host+" "+r.VM.Instance())
+		} else if r.Disk != nil {
+			disks = append(slices.Clip(disks), r.Disk)
+		}
 	}
 	for _, d := range disks {
 		for _, id := range ledger.HostsOf(w.Store, d) {
@@ -405,6 +436,9 @@ func staleRecords(w *World, tx *store.Tx, vms []*model.VM, clusters []*model.Clu
 	}
 	for _, c := range clusters {
 		known[c.ID] = true
+	}
+	for _, r := range MustList(w, tx, store.Remains) {
+		known[r.ID] = r.Cluster != nil
 	}
 	all := Records(w, tx)
 	for _, name := range slices.Sorted(maps.Keys(all)) {

@@ -59,6 +59,15 @@ func NoteWarning(tx *store.Tx, clusterID string, warning model.Error, now int64)
 	return add(tx, clusterID, model.ClusterEvent{Time: now, Type: "node", Level: "warning", Subject: string(warning.Code), Message: warning.Message})
 }
 
+// Copy gives a cluster the history of another.
+func Copy(tx *store.Tx, fromID, toID string) error {
+	r, err := records.Get(tx, fromID)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	return records.Put(tx, &record{ID: toID, Events: r.Events})
+}
+
 // Forget deletes the history of a cluster.
 func Forget(tx *store.Tx, clusterID string) error {
 	return store.IgnoreNotFound(records.Delete(tx, clusterID))

@@ -70,6 +70,10 @@ func (l *Ledger) Lease(tx *store.Tx, s *model.Subnet, h Holder, owners []string)
 		}
 		out = append(out, a)
 	}
+	out, err := l.leaseKept(tx, s, h, owners, out)
+	if err != nil {
+		return nil, err
+	}
 	if len(out) < len(owners) {
 		return nil, tooFewAddresses(s, len(out), total, len(owners))
 	}
@@ -80,6 +84,28 @@ func (l *Ledger) Lease(tx *store.Tx, s *model.Subnet, h Holder, owners []string)
 		l.cursors.set(s.ID, out[len(out)-1])
 	}
 	return out, nil
+}
+
+// leaseKept gives the addresses of deleted VMs to the owners that have none in leased yet.
+func (l *Ledger) leaseKept(tx *store.Tx, s *model.Subnet, h Holder, owners []string, leased []netip.Addr) ([]netip.Addr, error) {
+	for len(leased) < len(owners) && h.TenantID != "" { // a warm pool takes only what is free
+		freed, err := reclaim(tx, l.Store, s.ID, h.TenantID)
+		if err != nil || len(freed) == 0 {
+			return leased, err
+		}
+
+		for _, lease := range freed {
+			if len(leased) == len(owners) || !InRange(s, lease.Address) {
+				continue
+			}
+			lease.OwnerID, lease.TenantID = owners[len(leased)], h.TenantID
+			if err := Leases.Put(tx, &lease); err != nil {
+				return nil, err
+			}
+			leased = append(leased, netip.MustParseAddr(lease.Address))
+		}
+	}
+	return leased, nil
 }
 
 // LeaseGiven leases a specific address of a subnet to an owner, even one outside the subnet's range.
@@ -112,7 +138,7 @@ func (l *Ledger) CheckAddresses(s *model.Subnet, needed int) error {
 		}
 		total++
 		lease := model.Lease{SubnetID: s.ID, Address: a.String()}
-		if _, err := Leases.Get(l.Store, lease.Key()); errors.Is(err, store.ErrNotFound) {
+		if taken, err := Leases.Get(l.Store, lease.Key()); errors.Is(err, store.ErrNotFound) || err == nil && taken.Kept {
 			free++
 		} else if err != nil {
 			return err

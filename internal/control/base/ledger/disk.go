@@ -26,7 +26,7 @@ func (l *Ledger) ResizeDisk(tx *store.Tx, d *model.Disk, capacityGB int) error {
 	if moreGB <= 0 {
 		err = l.ReturnQuota(p, difference.Lines())
 	} else if err = ReserveQuota(p, difference); err == nil {
-		err = l.checkSpace(tx, d, more.Disk)
+		err = l.checkSpace(tx, d, p.TenantID, more.Disk)
 	}
 	if err != nil {
 		return err
@@ -41,25 +41,10 @@ func (l *Ledger) ResizeDisk(tx *store.Tx, d *model.Disk, capacityGB int) error {
 }
 
 // checkSpace checks that the datastore of a disk has room for more bytes.
-func (l *Ledger) checkSpace(tx *store.Tx, d *model.Disk, more int64) error {
-	u, err := HostUsages.Get(tx, d.HostID)
-	if err != nil {
+func (l *Ledger) checkSpace(tx *store.Tx, d *model.Disk, tenantID string, more int64) error {
+	if fits, err := l.makeSpace(tx, tenantID, model.Mount{HostID: d.HostID, Name: d.Datastore}, more); fits || err != nil {
 		return err
 	}
-	h, _ := l.host(d.HostID)
-	var free int64
-	for _, s := range h.Datastores {
-		switch {
-		case s.Name != d.Datastore:
-		case s.SharedID != "":
-			free = s.Capacity - sharedUsage(tx, s.SharedID)
-		default:
-			free = s.Capacity - u.Datastores[s.Name]
-		}
-	}
-	if more > free {
-		return model.Errorf(model.CodeNotEnoughDatastore, "the datastore of disk %s has no room for %d GB more", d.Name, more>>30).
-			With("id", d.ID).WithAction("choose a smaller capacity, or ask an operator for more space")
-	}
-	return nil
+	return model.Errorf(model.CodeNotEnoughDatastore, "the datastore of disk %s has no room for %d GB more", d.Name, more>>30).
+		With("id", d.ID).WithAction("choose a smaller capacity, or ask an operator for more space")
 }

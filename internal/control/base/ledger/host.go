@@ -17,6 +17,12 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 		if p.SpareID != "" { // see TakeSpares
 			continue
 		}
+		if p.Purges { // if that is not enough, spares give way too
+			if _, err := l.makeSpace(tx, p.TenantID, model.Mount{HostID: p.HostID, Name: p.Datastore}, p.Resources.Disk); err != nil {
+				return cmp.Or(store.IgnoreNotFound(err), errHostFull)
+			}
+		}
+
 		h, known := l.fleet.Host(p.HostID)
 		u, err := HostUsages.Get(tx, p.HostID)
 		if !known || err != nil || u.Closed && !p.Follows { // the host may have been deleted
@@ -94,12 +100,8 @@ func makesRoom(h placement.Host, u *model.HostUsage, p placement.Placement) func
 
 // fitsShared reports whether a datastore has room for a host's ledger and for those of the other hosts that share it.
 func fitsShared(r store.Reader, h placement.Host, u *model.HostUsage, datastore string) bool {
-	i := slices.IndexFunc(h.Datastores, func(d placement.Datastore) bool { return d.Name == datastore && d.SharedID != "" })
-	if i < 0 {
-		return true
-	}
-	stored, err := HostUsages.Get(r, h.ID)
-	return err == nil && sharedUsage(r, h.Datastores[i].SharedID)-stored.Datastores[datastore]+u.Datastores[datastore] <= h.Datastores[i].Capacity
+	isShared := slices.ContainsFunc(h.Datastores, func(d placement.Datastore) bool { return d.Name == datastore && d.SharedID != "" })
+	return !isShared || freeSpace(r, h, u, datastore) >= 0
 }
 
 // fits reports whether a usage is within a host's capacity. CPU counts only if it grows, because

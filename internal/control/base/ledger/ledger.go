@@ -18,7 +18,7 @@ var (
 		ID: func(l *model.Lease) string { return l.Key() },
 		Index: map[string]func(*model.Lease) []string{
 			byTenant: func(l *model.Lease) []string {
-				if l.HostAssigned {
+				if l.HostAssigned || l.Kept {
 					return nil
 				}
 				return []string{tenantIndex(l.SubnetID, l.TenantID)}

@@ -98,12 +98,16 @@ func (l *Ledger) Place(ctx context.Context, r placement.Request, commit func([]p
 // includes uncommitted claims, so claim reports a shortage only after a refresh and once no
 // other claim is pending.
 func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Placement, error) {
+	place := func(r placement.Request) ([]placement.Placement, error) {
+		return l.fleet.Place(r, rand.NewPCG(l.Seed(), l.Seed()))
+	}
+
 	for fresh := false; ; {
 		if err := complete(l.Store, &r); err != nil {
 			return nil, err
 		}
 		l.claims.begin()
-		places, err := l.fleet.Place(r, rand.NewPCG(l.Seed(), l.Seed()))
+		places, err := place(r)
 		if err == nil {
 			return places, nil
 		}
@@ -115,6 +119,11 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 				return nil, err
 			}
 		case others == nil || ctx.Err() != nil:
+			l.claims.begin()
+			if places := l.overRemains(r, place); places != nil {
+				return places, nil
+			}
+			l.claims.withdraw()
 			return nil, l.refusal(ctx, r, err)
 		default:
 			select {
@@ -155,7 +164,11 @@ func (l *Ledger) CheckCapacity(ctx context.Context, r placement.Request) (err er
 	if err := l.Refresh(); err != nil { // the fleet may not know of a new host or setting yet
 		return err
 	}
-	_, err = l.fleet.Choose(r, nil)
+
+	choose := func(r placement.Request) ([]placement.Placement, error) { return l.fleet.Choose(r, nil) }
+	if _, err = choose(r); err == nil || l.overRemains(r, choose) != nil {
+		return nil
+	}
 	return l.refusal(ctx, r, err)
 }
 

@@ -31,6 +31,8 @@ type secret struct {
 	NodeID string `json:"nodeId,omitempty"`
 	// AddOns are the add-ons that the cluster had, with their values.
 	AddOns model.AddOnValues `json:"addOns,omitempty"`
+	// Volumes has the claims of the cluster's volumes by their ids.
+	Volumes map[string]string `json:"volumes,omitempty"`
 }
 
 // Secrets holds the keys of backups, by backup id.

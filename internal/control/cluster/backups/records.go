@@ -66,6 +66,9 @@ func (c *Core) planIn(k kind.Restorer, v kind.View) (draft, error) {
 	for _, a := range cl.AddOns {
 		hidden.AddOns[a.Name] = a.Values
 	}
+	if hidden.Volumes, err = claimsOf(c.Store, cl.ID); err != nil {
+		return draft{}, err
+	}
 	rand.Read(hidden.Key)
 	if hidden.NodeID, hidden.Origin, err = k.PlanBackup(v); err != nil {
 		return draft{}, err

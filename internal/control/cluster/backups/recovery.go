@@ -69,7 +69,7 @@ func (s *Service) planRecovery(clusterID string, op model.ClusterRecoverOperatio
 	if len(op.Survivors) > 0 {
 		return nil, model.Errorf(model.CodeStateError, "cluster %s cannot continue from a node: %s", cl.Name, r.Obstacle).WithAction("leave out --from, and add --dry-run to see what a backup would bring back")
 	}
-	source, err := s.lastSaved(cl, op.BackupID, r.Obstacle)
+	source, err := s.LastSaved(cl, op.BackupID, r.Obstacle)
 	if err != nil {
 		return nil, err
 	}
@@ -81,9 +81,9 @@ func hasServed(cl *model.Cluster) bool {
 	return cl.Endpoint != "" && !slices.Contains([]model.ClusterState{model.ClusterCreating, model.ClusterPendingDelete, model.ClusterFatalError}, cl.State)
 }
 
-// lastSaved returns a backup, by default the newest, and the changes after it if they were saved.
-func (s *Service) lastSaved(cl *model.Cluster, id, obstacle string) (op model.ClusterRestoreOperation, _ error) {
-	all, _, err := store.ClusterBackups.List(s.Store, store.Query{Index: "clusterId", Value: cl.ID})
+// LastSaved returns a backup, by default the newest, and the changes after it if they were saved.
+func (c *Core) LastSaved(cl *model.Cluster, id, obstacle string) (op model.ClusterRestoreOperation, _ error) {
+	all, _, err := store.ClusterBackups.List(c.Store, store.Query{Index: "clusterId", Value: cl.ID})
 	if err != nil {
 		return op, err
 	}
@@ -97,12 +97,12 @@ func (s *Service) lastSaved(cl *model.Cluster, id, obstacle string) (op model.Cl
 		return op, model.Errorf(model.CodeStateError, "cluster %s cannot be recovered: %s, and it has no backup", cl.Name, obstacle).
 			WithAction("bring its nodes or their hosts back, or create a new cluster")
 	}
-	b, _, err := completed(s.Store, cl.ProjectID, op.BackupID)
+	b, _, err := completed(c.Store, cl.ProjectID, op.BackupID)
 	if err != nil {
 		return op, err
 	}
-	latest := model.RestoreTarget{Time: s.Now(), Latest: true}.String()
-	if _, unsaved := s.Logs.Target(b, latest); unsaved == nil {
+	latest := model.RestoreTarget{Time: c.Now(), Latest: true}.String()
+	if _, unsaved := c.Logs.Target(b, latest); unsaved == nil {
 		op.Time = latest
 	}
 	return op, nil

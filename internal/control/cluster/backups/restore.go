@@ -1,13 +1,10 @@
 package backups
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
@@ -205,7 +202,12 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 		return err
 	}
 
-	task.Steps[0].Warnings = slices.Concat(task.Steps[0].Warnings, warnings)
+	gone, err := c.TakeBackVolumes(tx, cl, b)
+	if err != nil {
+		return err
+	}
+
+	task.Steps[0].Warnings = slices.Concat(task.Steps[0].Warnings, warnings, gone)
 	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
 	return c.supersede(tx, cl, task, "the cluster is being restored from backup "+b.Name)
 }
@@ -225,28 +227,6 @@ func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, task *model.Task, why 
 		}
 	}
 	return store.Tasks.Put(tx, task)
-}
-
-// newerVolumes warns of the volumes whose claims a backup does not have. They stay with the cluster,
-// because restoring a later backup brings their claims back.
-func newerVolumes(r store.Reader, b *model.ClusterBackup) ([]model.Error, error) {
-	const maxNamed = 20
-	volumes, _, err := store.Disks.List(r, store.Query{Index: "clusterId", Value: b.ClusterID})
-	var names []string
-	for _, d := range volumes {
-		if d.ID > b.ID && !d.Deleting && !d.IsDataDisk() { // ids grow with time
-			names = append(names, fmt.Sprintf("%s (%s)", d.ID, cmp.Or(d.Claim, d.Name)))
-		}
-	}
-	if len(names) == 0 {
-		return nil, err
-	}
-	if len(names) > maxNamed {
-		names = append(names[:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
-	}
-	warning := model.Errorf(model.CodeVolumesWithoutClaim, "volumes that are newer than backup %s lose their claims, but still use quota: %s", b.Name, strings.Join(names, ", ")).
-		WithAction("create a PersistentVolume for each, or remove it with 'pleiad disk unassign DISK' and 'pleiad disk delete DISK'")
-	return []model.Error{*warning}, nil
 }
 
 // removeAddOns makes a cluster remove the add-ons that only the backup has.

@@ -78,8 +78,12 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 			d.AddOns = nil // a user has changed them in the meantime
 		}
 		switch {
-		case cl.State != was.State || cl.TaskID != was.TaskID || rollsBack(cl) != rollsBack(was):
+		case cl.State != was.State || cl.TaskID != was.TaskID || rollsBack(cl) != rollsBack(was) || len(cl.Founders) != len(was.Founders):
 			return nil // another task has begun in the meantime; it gets its own decisions
+		case cl.Founders != nil && d.Ready:
+			r.describe(cl, d)
+			cl.Founders = nil
+			return store.Clusters.Put(tx, cl)
 		case cl.TaskID == "":
 			return r.recordHealth(tx, cl, d)
 		default:

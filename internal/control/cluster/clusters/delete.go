@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/base/undo"
+	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -17,6 +19,11 @@ func (s *Service) DeleteCluster(ctx context.Context, id string) (*model.Task, er
 // Delete starts deleting a cluster, whatever state it is in.
 func (s *Service) Delete(ctx context.Context, id string, o model.ClusterDeleteOptions) (task *model.Task, _ error) {
 	backUp, err := s.Backups.PlanLast(ctx, id, model.PrecedesDeletion, o.SkipLastBackup)
+	if err != nil {
+		return nil, err
+	}
+
+	policy, err := undo.Now(ctx, s.Base)
 	if err != nil {
 		return nil, err
 	}
@@ -40,6 +47,8 @@ func (s *Service) Delete(ctx context.Context, id string, o model.ClusterDeleteOp
 		}
 
 		cl.State, cl.DeleteVolumes = model.ClusterPendingDelete, o.Volumes
+		cl.Undo = policy.ForCluster(cl, o, len(datadisks.Current(s.Store, cl)) > 0)
+		undo.Offer(task, cl.Undo)
 		return tasks.PutWithCluster(tx, task, cl)
 	})
 	return task, err

@@ -45,28 +45,39 @@ func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID strin
 		return nil, err
 	}
 	cl := r.Cluster()
-	k, err := s.KindOf(cl)
-	if err != nil {
-		return nil, err
-	}
 	if s.Claim != nil && !spec.Cold && spec.BackupID == "" && !cl.Warm {
 		if task, err := s.Claim(ctx, p, cl); task != nil || err != nil {
 			return task, err
 		}
 	}
+
+	warnings = slices.Concat(warnings, admission.PropertyWarnings(r), admission.PasswordWarnings(r))
+	return s.CreateAs(ctx, p, r, warnings, func(tx *store.Tx) ([]model.Error, error) { return nil, s.inherit(tx, cl) })
+}
+
+// CreateAs stores the cluster of a checked request. inherit runs first in the transaction, and can add warnings.
+func (s *Service) CreateAs(
+	ctx context.Context, p *model.Project, r *admission.Request, warnings []model.Error, inherit func(*store.Tx) ([]model.Error, error),
+) (*model.Task, error) {
+	cl := r.Cluster()
+	k, err := s.KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
 	cl.Reserved = r.NodeCost.Lines()
 	task := s.NewTask(opCreate, model.Entity{ID: cl.ID, Kind: "cluster"},
 		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)
-	task.ProjectID, task.TenantID = projectID, p.TenantID
+	task.ProjectID, task.TenantID = p.ID, p.TenantID
 	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.Cost().String(), nil, s.Now())
-	task.Steps[0].Warnings = slices.Concat(warnings, admission.PropertyWarnings(r), admission.PasswordWarnings(r), s.Planner().BackupWarnings(k, cl))
+	warnings = slices.Concat(warnings, s.Planner().BackupWarnings(k, cl))
 	cl.TaskID = task.ID
 	return task, r.Place(ctx, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 			if err := admission.CheckProvider(tx, cl); err != nil {
 				return err
 			}
-			if err := s.inherit(tx, cl); err != nil {
+			more, err := inherit(tx)
+			if err != nil {
 				return err
 			}
 			if err := r.Reserve(tx, places, k.Addresses(cl)...); err != nil {
@@ -76,6 +87,7 @@ func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID strin
 				return err
 			}
 
+			task.Steps[0].Warnings = slices.Concat(warnings, more)
 			return store.Tasks.Put(tx, task)
 		})
 	})

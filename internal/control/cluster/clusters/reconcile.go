@@ -1,7 +1,6 @@
 package clusters
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -9,19 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/control/base/history"
-	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
-	"github.com/pleiad/pleiad/internal/control/base/tasks"
-	"github.com/pleiad/pleiad/internal/control/cluster/addons"
-	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
-	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
-	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -140,6 +132,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	view, err := r.View(cl)
 	if err == nil {
+		err = keepFounders(r.Store, &view)
+	}
+	if err == nil {
 		view.AddOnInputs, err = r.addOnInputs(cl, k)
 	}
 	if err != nil {
@@ -154,8 +149,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		return 0, r.showRetry(ctx, w, id, err)
 	}
 	keeper := datadisks.Keeper{Base: r.Base, Writer: w, Ledger: r.Ledger}
+	serves := d.Ready
 	if err := keeper.TendFor(ctx, view, &d); err != nil {
 		return 0, r.showRetry(ctx, w, id, err)
+	}
+	if cl.Founders != nil { // the other nodes get their disks later
+		d.Ready, d.Progress = serves && d.Failed == nil, holdSteps(d.Progress)
 	}
 	if cl.TaskID != "" {
 		r.addConsole(ctx, view, d.Failed)
@@ -228,85 +227,4 @@ func (r *Reconciler) addConsole(ctx context.Context, view kind.View, cause *mode
 		return
 	}
 	cause.With("log", strings.ToValidUTF8(tail, ""))
-}
-
-// delete deletes the VMs of a cluster, then forgets the cluster and returns its quota.
-func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, cl *model.Cluster) error {
-	left, _, err := store.VMs.List(r.Store, store.Query{Index: "clusterId", Value: cl.ID})
-	if err != nil {
-		return err
-	}
-	why := ""
-	for _, v := range left {
-		if v.Deleting {
-			why = cmp.Or(why, vms.ConditionSuffix(v))
-		} else if err := vms.Change(ctx, w, v.ID, markDeleting); err != nil {
-			return err
-		}
-	}
-	if len(left) > 0 {
-		return w.Update(ctx, func(tx *store.Tx) error {
-			return r.ChangeOpen(tx, cl.ID, opDelete, func(t *model.Task) {
-				tasks.SetStep(t, stepDeleteVMs, model.TaskStarted, model.Count(len(left), "VM")+" left"+why, nil, r.Now())
-			})
-		})
-	}
-	if n, err := (disks.Gate{Base: r.Base, Ledger: r.Ledger}).ReleaseVolumes(ctx, w, cl); n > 0 || err != nil {
-		return err
-	}
-	return w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, cl.ID) })
-}
-
-func markDeleting(v *model.VM) { v.Deleting, v.Conditions = true, nil }
-
-// forget removes the records of a cluster whose VMs are all gone, and returns its quota, in
-// one transaction.
-func (r *Reconciler) forget(tx *store.Tx, id string) error {
-	cl, err := store.Clusters.Get(tx, id)
-	if err != nil {
-		return store.IgnoreNotFound(err)
-	}
-	if n, err := store.VMs.Count(tx, store.Query{Index: "clusterId", Value: id}); err != nil || n > 0 {
-		return err
-	}
-	p, err := store.Projects.Get(tx, cl.ProjectID)
-	if err != nil {
-		return err
-	}
-	if err := r.Ledger.ReturnQuota(p, cl.Reserved); err != nil {
-		return err
-	}
-	floating := addons.Leases(cl)
-	names := []string{kind.EndpointAddress} // a cluster can be deleted even if its kind does not load
-	if k, err := r.KindOf(cl); err == nil {
-		names = k.Addresses(cl)
-	}
-	for _, name := range names {
-		if a := cl.ExtendedProperties[admission.AddressProperty(name)]; a != "" {
-			floating = append(floating, model.Lease{SubnetID: cl.SubnetID, Address: a, OwnerID: id})
-		}
-	}
-	if err := ledger.ReturnFloating(tx, id, floating); err != nil {
-		return err
-	}
-	if cl.ProviderID != "" { // the provider must remove this cluster's data
-		other, err := store.Clusters.Get(tx, cl.ProviderID)
-		if err == nil {
-			other.FormerUsers = append(other.FormerUsers, id)
-			err = store.Clusters.Put(tx, other)
-		}
-		if store.IgnoreNotFound(err) != nil {
-			return err
-		}
-	}
-	return errors.Join(
-		r.ChangeOpen(tx, id, opDelete, func(t *model.Task) {
-			tasks.SetStep(t, stepDeleteVMs, model.TaskCompleted, "", nil, r.Now()) // clears "N VMs left"
-			tasks.End(t, nil, r.Now())
-		}),
-		store.Projects.Put(tx, p),
-		store.IgnoreNotFound(Secrets.Delete(tx, id)),
-		deployment.PutAccounts(tx, id, nil),
-		history.Forget(tx, id),
-		store.Clusters.Delete(tx, id))
 }

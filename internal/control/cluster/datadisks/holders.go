@@ -103,6 +103,12 @@ func MarkEmpty(r store.Reader, v *kind.View) error {
 	return err
 }
 
+// Current returns the data disks that hold a cluster's present data.
+func Current(r store.Reader, cl *model.Cluster) []*model.Disk {
+	all, _ := ofCluster(r, cl.ID) // fails only for an unknown index
+	return slices.DeleteFunc(all, func(d *model.Disk) bool { return d.Deleting || !isCurrent(cl, d) })
+}
+
 // Holders returns the nodes that a spec wants in a group, and whose disks hold the cluster's present data.
 func Holders(r store.Reader, cl *model.Cluster, group string) (nodes []*model.VM, _ error) {
 	all, err := ofCluster(r, cl.ID)

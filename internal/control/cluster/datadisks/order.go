@@ -23,7 +23,7 @@ type Order struct {
 
 // inheritance is what a requested node takes over from the node that it succeeds.
 type inheritance struct {
-	from *model.VM
+	from *model.VM   // nil if the disk is that of a deleted cluster
 	disk *model.Disk // nil if that node has none
 	// near, if set, are the hosts that can attach the disk without a copy. The node must be on one of them.
 	near []string
@@ -53,6 +53,38 @@ func (o *Order) Succeed(r store.Reader, requested []kind.NodeSpec, old *model.VM
 	}
 	o.heirs[requested[i].Name] = heir
 	return nil
+}
+
+// Adopt gives requested nodes, by name, the disks of a deleted cluster in place of new ones. It must precede Price.
+func (o *Order) Adopt(r store.Reader, disks map[string]*model.Disk) (err error) {
+	o.heirs = map[string]*inheritance{}
+	for name, d := range disks {
+		heir := &inheritance{disk: d, near: ledger.HostsOf(r, d)}
+		if heir.unfit, err = unfitHosts(r, d); err != nil {
+			return err
+		}
+		o.heirs[name] = heir
+	}
+	return nil
+}
+
+// AllowCopies lets adopted disks move to other hosts if the request does not fit otherwise.
+func (o *Order) AllowCopies(requested []kind.NodeSpec, fits func() bool) {
+	if len(o.heirs) == 0 || fits() {
+		return
+	}
+
+	near := map[string][]string{}
+	for name, heir := range o.heirs {
+		near[name], heir.near = heir.near, nil
+	}
+	for _, n := range requested {
+		if heir := o.heirs[n.Name]; heir != nil {
+			if heir.near = near[n.Name]; !fits() {
+				heir.near = nil
+			}
+		}
+	}
 }
 
 // unfitHosts returns the ids of the hosts that cannot use a copy of a disk.
@@ -150,6 +182,8 @@ func (o *Order) Store(tx *store.Tx, b tasks.Base, cl *model.Cluster, created []*
 		switch heir := o.heirs[v.Name]; {
 		case heir == nil && v.DataDisk.SizeGB > 0:
 			err = add(tx, b, cl, v, v.Datastore, o.costs[v.Name].Lines())
+		case heir != nil && heir.from == nil:
+			err = adopt(tx, cl, v, heir.disk.ID)
 		case heir != nil && (heir.disk != nil || heir.from.DataDisk.SizeGB > 0): // it may have got a disk since
 			err = HandOver(tx, cl, heir.from, v)
 		}

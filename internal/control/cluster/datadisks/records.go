@@ -82,6 +82,18 @@ func HandOver(tx *store.Tx, cl *model.Cluster, from, to *model.VM) error {
 	return store.Disks.Put(tx, &promised)
 }
 
+// adopt makes a disk that has a deleted cluster's data the data disk of a new node.
+func adopt(tx *store.Tx, cl *model.Cluster, node *model.VM, diskID string) error {
+	d, err := store.Disks.Get(tx, diskID)
+	if err != nil {
+		return err
+	}
+
+	d.SetCluster(cl)
+	d.NodeID, d.Claim, d.Data = node.ID, claim(cl, node), model.DiskData{Group: node.Pool}
+	return store.Disks.Put(tx, d)
+}
+
 // Transfer moves the data disks of a claimed warm cluster, and their quota, to its new project. The
 // caller stores the projects.
 func Transfer(tx *store.Tx, l *ledger.Ledger, cl *model.Cluster, from, to *model.Project) error {

@@ -103,6 +103,8 @@ func (a *assessment) image(was, now *model.Image) {
 	if was.State != model.StateReady || now != nil && now.State != model.StatePendingDelete {
 		return
 	}
+
+	a.loseKept(was.Meta, func(r *model.Remains) bool { return r.VM != nil && r.VM.SourceImageID == was.ID })
 	if was.ProjectID != "" {
 		a.in(was.ProjectID)
 		a.loseData(one(was.Meta), "image %s, which may be the only copy of a VM", was.Name)

@@ -24,6 +24,9 @@ func (a *assessment) cluster(was, now *model.Cluster) {
 	if len(a.losses) > before {
 		a.noteLastBackup(now)
 	}
+	if now.State == model.ClusterPendingDelete {
+		a.noteUndo(now.Undo)
+	}
 
 	a.schedule(was, now)
 	if len(a.losses) > before {
@@ -147,8 +150,17 @@ func (a *assessment) action(was, now *model.Cluster) {
 	}
 }
 
-// task covers the operations that record nothing but their task, and go on to replace nodes.
+// task covers the operations that record nothing but their task, and go on to replace nodes. It also repeats what a
+// restore has found.
 func (a *assessment) task(t *model.Task) {
+	for _, step := range t.Steps {
+		for _, warning := range step.Warnings {
+			if warning.Code == model.CodeVolumesGone {
+				a.note("The %s.", warning.Message)
+			}
+		}
+	}
+
 	switch t.Operation {
 	case model.OpRollOutImage:
 		a.lose(things{}, "what is stored only on the root disks of the nodes of each upgraded cluster")

@@ -59,6 +59,8 @@ func (a *assessment) run() {
 	each(a, store.Clusters, a.cluster)
 	each(a, store.VMs, a.vm)
 	each(a, store.Disks, a.disk)
+	each(a, store.Remains, a.remains)
+	each(a, store.Subnets, a.subnet)
 	each(a, store.Orphans, a.orphan)
 	each(a, store.Hosts, a.host)
 	each(a, store.ClusterBackups, a.backup)

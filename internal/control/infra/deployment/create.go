@@ -19,6 +19,6 @@ func Create(tx *store.Tx, now int64) error {
 	return errors.Join(store.Flavors.Put(tx, disk), store.Deployments.Put(tx, &model.Deployment{
 		Meta:  model.Meta{ID: ID, Kind: "deployment", CreatedTime: now},
 		State: model.StateReady, ImageDatastores: []string{}, Auth: model.AuthInfo{Enabled: true},
-		ClusterConfigurations: []model.ClusterConfiguration{},
+		ClusterConfigurations: []model.ClusterConfiguration{}, UndoDays: model.DefaultUndoDays,
 	}))
 }

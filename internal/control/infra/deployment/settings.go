@@ -111,6 +111,9 @@ func (s *Service) UpdateDeployment(ctx context.Context, spec model.DeploymentUpd
 				return err
 			}
 		}
+		if err := setUndo(d, spec); err != nil {
+			return err
+		}
 		if spec.CPUOvercommit != nil {
 			d.CPUOvercommit = *spec.CPUOvercommit
 			if err := model.ValidateCPUOvercommit(d.CPUOvercommit); err != nil {
@@ -146,6 +149,19 @@ func (s *Service) checkPasswords(ctx context.Context, spec model.DeploymentUpdat
 		return nil, err
 	}
 	return passwordcheck.Try(ctx, s.Dial, after, set)
+}
+
+func setUndo(d *model.Deployment, spec model.DeploymentUpdateSpec) error {
+	const maxLimitGB = 1 << 30
+
+	d.UndoDays, d.UndoLimitGB = *cmp.Or(spec.UndoDays, &d.UndoDays), *cmp.Or(spec.UndoLimitGB, &d.UndoLimitGB)
+	switch {
+	case d.UndoDays < 0 || d.UndoDays > model.MaxUndoDays:
+		return model.Errorf(model.CodeInvalidEntity, "undoDays must be 0 to %d (was %d)", model.MaxUndoDays, d.UndoDays).WithAction("pass 0 to turn undo off")
+	case d.UndoLimitGB < 0 || d.UndoLimitGB > maxLimitGB:
+		return model.Errorf(model.CodeInvalidEntity, "undoLimitGb must be 0 to %d (was %d)", maxLimitGB, d.UndoLimitGB).WithAction("pass 0 for no limit")
+	}
+	return nil
 }
 
 // checkAddressLimit returns the setting to store. An empty one means the default.

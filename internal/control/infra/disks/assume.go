@@ -8,6 +8,9 @@ import (
 
 // AssumeDone records a disk as if its host had carried out its task. It is for a fork of the store.
 func (r *Reconciler) AssumeDone(tx *store.Tx, d *model.Disk) error {
+	if d.Deleting && d.Undo.IsSet() {
+		return r.forget(tx, d.ID, "", keep)
+	}
 	if d.Deleting {
 		return r.forget(tx, d.ID, "", func(tx *store.Tx, d *model.Disk) error { return ledger.ReturnDisk(tx, d, d.Place()) })
 	}

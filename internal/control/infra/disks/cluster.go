@@ -134,7 +134,8 @@ func (g Gate) ReleaseVolumes(ctx context.Context, w tasks.Writer, cl *model.Clus
 
 // LeaveBehind gives a disk that its cluster no longer manages to the project, where only owners may use it.
 func LeaveBehind(tx *store.Tx, d *model.Disk, cl *model.Cluster) error {
+	former := formerOf(cl, d)
 	d.SetCluster(nil)
-	d.Protected, d.FormerOwners = true, policy.ClusterOwners(cl)
+	d.Protected, d.FormerOwners, d.Former = true, policy.ClusterOwners(cl), former
 	return store.Disks.Put(tx, d)
 }

@@ -32,6 +32,7 @@ func (g Gate) GiveUp(tx *store.Tx, cl *model.Cluster, d *model.Disk, why Reason)
 		return LeaveBehind(tx, d, cl)
 	}
 	if isExpendable(cl, d) {
+		partOf(cl, d)
 		return discard(tx, g.Base, d)
 	}
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/base/undo"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -49,6 +50,11 @@ func (s *Service) DeleteDisk(ctx context.Context, id string) (*model.Task, error
 
 // Delete deletes a detached disk of the given cluster.
 func (s *Service) Delete(ctx context.Context, clusterID, id string) (*model.Task, error) {
+	policy, err := undo.Now(ctx, s.Base)
+	if err != nil {
+		return nil, err
+	}
+
 	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: Kind}, opDelete)
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		tx.Frees()
@@ -56,6 +62,9 @@ func (s *Service) Delete(ctx context.Context, clusterID, id string) (*model.Task
 		if err != nil {
 			return err
 		}
+
+		d.Undo = policy.ForDisk(d)
+		undo.Offer(task, d.Undo)
 		return beginDelete(tx, s.Base, d, task)
 	})
 }

@@ -159,6 +159,10 @@ func (r *Reconciler) spec(name string, gigabytes int, at model.DiskPlace) hyperv
 // delete removes a disk from its host, then from the store with everything it held.
 func (r *Reconciler) delete(ctx context.Context, w *reconcile.Writer, d *model.Disk) error {
 	r.RemoveLeft(ctx, w, d.ID)
+	if d.Undo.IsSet() {
+		return w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.forget(tx, d.ID, "", keep) })
+	}
+
 	err := r.Sessions.Do(ctx, d.HostID, func(host hypervisor.Driver) error { return host.DeleteDisk(ctx, d.Volume) })
 	switch {
 	case err == nil || errors.Is(err, store.ErrNotFound): // if the host was deleted, we cannot reach what was on it

@@ -130,7 +130,7 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 		}
 		switch {
 		case errors.Is(err, store.ErrNotFound):
-			errs = append(errs, s.orphan(ctx, "VM", vm, func() error { return vms.Remove(ctx, s.driver, vm.ID) }))
+			errs = append(errs, s.unknownVM(ctx, vm))
 		case err != nil:
 			errs = append(errs, err)
 		case v.HostID != s.host.ID:
@@ -154,6 +154,29 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 		}
 	}
 	return here, errors.Join(append(errs, s.setPresent(ctx, known, here))...)
+}
+
+// unknownVM sweeps a VM that has no record of its own. One that is kept after its deletion has no CPUs or memory, so it must not run.
+func (s *sweep) unknownVM(ctx context.Context, vm hypervisor.VM) error {
+	kept, err := remainsOf(s.Store, vm.ID)
+	switch {
+	case err != nil:
+		return err
+	case kept == nil:
+		return s.orphan(ctx, "VM", vm, func() error { return vms.Remove(ctx, s.driver, vm.ID) })
+	case vm.Power == hypervisor.Running && !ledger.IsFromBackup(s.Store, kept.Undo.Since):
+		return s.driver.StopVM(ctx, vm.ID, 0) // a start was under way when it was deleted
+	}
+	return nil
+}
+
+// remainsOf returns the deleted object that a VM or a disk on a host belongs to, or nil.
+func remainsOf(r store.Reader, id string) (*model.Remains, error) {
+	all, _, err := store.Remains.List(r, store.Query{Index: "onHost", Value: id})
+	if len(all) == 0 {
+		return nil, err
+	}
+	return all[0], err
 }
 
 func shouldRun(v *model.VM) bool {
@@ -259,6 +282,9 @@ func (s *sweep) disk(ctx context.Context, found hypervisor.Disk) error {
 		return err
 	}
 	if len(known) == 0 {
+		if kept, err := remainsOf(s.Store, found.ID); kept != nil || err != nil {
+			return err
+		}
 		return s.orphan(ctx, "disk", hypervisor.VM{ID: found.ID}, func() error {
 			for _, vm := range found.VMs {
 				if err := s.driver.DetachDisk(ctx, vm, found.ID); err != nil {
@@ -329,6 +355,9 @@ func (s *sweep) record(tx *store.Tx, what string, vm hypervisor.VM) error {
 		return err
 	}
 	if ephemeral, err := isEphemeral(tx, vm.ID); ephemeral || err != nil {
+		return err
+	}
+	if kept, err := remainsOf(tx, vm.ID); kept != nil || err != nil {
 		return err
 	}
 	if _, err := store.Orphans.Get(tx, vm.ID); !errors.Is(err, store.ErrNotFound) {

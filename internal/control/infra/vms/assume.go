@@ -10,6 +10,9 @@ import (
 
 // AssumeDone records a VM as if its host had carried out its task. It is for a fork of the store.
 func (r *Reconciler) AssumeDone(tx *store.Tx, v *model.VM) error {
+	if v.Deleting && v.Undo.IsSet() {
+		return r.keep(tx, v.ID)
+	}
 	if v.Deleting {
 		if err := ledger.ReleaseVM(tx, v); err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/base/undo"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/model"
@@ -149,6 +150,11 @@ func stateError(v *model.VM, operation, why string) *model.Error {
 // is missing from its host, or whose host is unreachable, can be deleted in any state; in the
 // second case it remains an orphan until the host is back.
 func (s *Service) DeleteVM(ctx context.Context, id string) (*model.Task, error) {
+	policy, err := undo.Now(ctx, s.Base)
+	if err != nil {
+		return nil, err
+	}
+
 	task := s.NewTask(opDelete, model.Entity{ID: id, Kind: "vm"}, opDelete)
 	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 		tx.Frees()
@@ -185,7 +191,9 @@ func (s *Service) DeleteVM(ctx context.Context, id string) (*model.Task, error) 
 		if err := ledger.AbandonOtherCopy(tx, v, s.Now(), false); err != nil {
 			return err
 		}
-		v.Deleting, v.TaskID = true, task.ID
+
+		v.Deleting, v.TaskID, v.Undo = true, task.ID, policy.ForVM(tx, v)
+		undo.Offer(task, v.Undo)
 		return errors.Join(store.VMs.Put(tx, v), store.Tasks.Put(tx, task))
 	})
 }

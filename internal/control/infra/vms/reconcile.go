@@ -98,6 +98,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	ctx, cancel := context.WithTimeout(ctx, hosts.OperationTimeout)
 	defer cancel()
 	switch {
+	case v.Deleting && v.Undo.IsSet():
+		return 0, w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.keep(tx, id) })
 	case v.Deleting:
 		err = r.delete(ctx, w, v)
 		if err == nil || errors.Is(ctx.Err(), context.Canceled) {
@@ -231,7 +233,8 @@ func (r *Reconciler) Describe(v *model.VM) (hypervisor.VMSpec, error) {
 // spec is like Describe, without the groups.
 func (r *Reconciler) spec(v *model.VM) hypervisor.VMSpec {
 	spec := hypervisor.VMSpec{
-		ID: v.Instance(), GuestID: v.ID, Name: v.Name, ImageID: v.SourceImageID, Resources: v.Reserved, Size: v.Size, Datastore: v.Datastore,
+		ID: v.Instance(), GuestID: cmp.Or(v.GuestID, v.ID), Name: v.Name, ImageID: v.SourceImageID,
+		Resources: v.Reserved, Size: v.Size, Datastore: v.Datastore,
 		Networks: v.Networks, UserData: []byte(v.UserData), Node: v.IsNode(), Owner: r.Owner,
 		Devices: v.Devices, Environment: v.Environment, Tags: map[string]string{"project": v.ProjectID},
 	}

@@ -1,0 +1,107 @@
+package deleted
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/control/infra/disks"
+	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
+)
+
+// source is what a restored cluster gets its data from.
+type source struct {
+	// dataDisks has those of each group, the newest first. It is empty unless they have all that the cluster needs to start.
+	dataDisks map[string][]*model.Disk
+	volumes   []*model.Disk
+	// backup is set only if there are no dataDisks. restoreTime is its target in the change log.
+	backup      *model.ClusterBackup
+	restoreTime string
+	// lostNewest is set if a disk that had the newest data is gone.
+	lostNewest bool
+}
+
+func (s *Service) sourceOf(kept *model.Remains) (source, error) {
+	all, err := disks.Former(s.Store, kept.ID)
+	if err != nil {
+		return source{}, err
+	}
+
+	from := source{dataDisks: map[string][]*model.Disk{}}
+	found := 0
+	for _, d := range all {
+		switch group := d.Former.Group; {
+		case !d.Former.DataDisk:
+			from.volumes = append(from.volumes, d)
+		case slices.Contains(kept.Undo.Newest, d.ID):
+			from.dataDisks[group] = slices.Insert(from.dataDisks[group], 0, d)
+			found++
+		default:
+			from.dataDisks[group] = append(from.dataDisks[group], d)
+		}
+	}
+
+	from.lostNewest = found < len(kept.Undo.Newest)
+	if len(from.dataDisks[""])+len(from.dataDisks[model.ServiceGroup]) > 0 {
+		return from, nil
+	}
+
+	if from.backup, from.restoreTime = s.lastBackup(kept.Cluster); from.backup != nil || from.lostNewest {
+		from.dataDisks = nil // those of workers must not meet other data
+	}
+	return from, nil
+}
+
+// lastBackup returns a cluster's newest backup. If it has none, that is the one from which it was being created, or nil.
+func (s *Service) lastBackup(cl *model.Cluster) (_ *model.ClusterBackup, restoreTime string) {
+	op, err := s.Backups.LastSaved(cl, "", "")
+	if err != nil && cl.Restore != nil {
+		op, err = s.Backups.LastSaved(cl, cl.Restore.BackupID, "")
+	}
+	if err != nil {
+		return nil, ""
+	}
+
+	b, _ := store.ClusterBackups.Get(s.Store, op.BackupID) // nil if it has just been deleted
+	return b, op.Time
+}
+
+// Source says where a deleted cluster would get its data from. It returns "" for other objects.
+func (s *Service) Source(id string) (string, error) {
+	kept, err := store.Remains.Get(s.Store, id)
+	if err != nil || kept.Cluster == nil {
+		return "", store.IgnoreNotFound(err)
+	}
+
+	from, err := s.sourceOf(kept)
+	return from.String(), err
+}
+
+func (from source) String() string {
+	var parts []string
+	if from.backup != nil {
+		taken := time.UnixMilli(from.backup.CreatedTime).UTC().Format(time.DateTime)
+		parts = append(parts, fmt.Sprintf("backup %s of %s UTC", from.backup.Name, taken))
+	}
+	if from.restoreTime != "" {
+		parts = append(parts, "the change log")
+	}
+
+	dataDisks := 0
+	for _, group := range from.dataDisks {
+		dataDisks += len(group)
+	}
+	if dataDisks > 0 {
+		parts = append(parts, model.Count(dataDisks, "data disk"))
+	}
+	if len(from.volumes) > 0 {
+		parts = append(parts, model.Count(len(from.volumes), "volume"))
+	}
+
+	if len(parts) == 0 {
+		return "nothing; it would start empty"
+	}
+	return strings.Join(parts, " and ")
+}
