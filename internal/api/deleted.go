@@ -60,8 +60,5 @@ func requireTarget(ctx context.Context, s *server, id, projectID string) error {
 		return err
 	}
 
-	if err := rightsOf(ctx).require(ctx, need(policy.Use, deleted), id); err != nil {
-		return err
-	}
-	return rightsOf(ctx).require(ctx, need(policy.Create, projects), projectID)
+	return rightsOf(ctx).require(ctx, need(policy.Use, deleted), id)
 }

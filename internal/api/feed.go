@@ -16,7 +16,8 @@ import (
 // feeds lists the nouns of the event stream. The large ones come last, so that a page can show
 // something early. Package changes must follow each of them.
 var feeds = []feed{
-	deployments, tenants, resourceTickets, projects, flavors, images, zones, subnets, hosts, machines, datastores, replicas, orphans, deleted,
+	deployments, tenants, resourceTickets, projects, flavors, images, zones, subnets, hosts, machines, datastores, replicas, orphans,
+	deleted,
 	warmPools, clusters, clusterBackups, disks,
 	recent[model.Task]{tasks, func(t *model.Task) bool { return !t.State.Finished() }},
 	recent[model.AuditEntry]{auditEntries, func(*model.AuditEntry) bool { return false }},

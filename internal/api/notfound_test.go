@@ -14,7 +14,9 @@ func TestUnknownIDs(t *testing.T) {
 	codes := map[string]model.Code{
 		"tenants": model.CodeTenantNotFound, "resource-tickets": model.CodeResourceTicketNotFound, "projects": model.CodeProjectNotFound, "warm-pools": model.CodeWarmPoolNotFound,
 		"flavors": model.CodeFlavorNotFound, "images": model.CodeImageNotFound, "availabilityzones": model.CodeAvailabilityZoneNotFound,
-		"hosts": model.CodeHostNotFound, "datastores": model.CodeDatastoreNotFound, "machines": model.CodeMachineNotFound, "orphans": model.CodeOrphanNotFound, "deleted": model.CodeDeletedNotFound, "replicas": model.CodeReplicaNotFound, "subnets": model.CodeNetworkNotFound,
+		"deleted": model.CodeDeletedNotFound,
+
+		"hosts": model.CodeHostNotFound, "datastores": model.CodeDatastoreNotFound, "machines": model.CodeMachineNotFound, "orphans": model.CodeOrphanNotFound, "replicas": model.CodeReplicaNotFound, "subnets": model.CodeNetworkNotFound,
 		"auth": model.CodeTokenNotFound, "users": model.CodeUserNotFound, "audit": model.CodeAuditEntryNotFound, "service-accounts": model.CodeServiceAccountNotFound,
 		"portgroups":  model.CodePortGroupNotFound,
 		"backups":     model.CodeBackupNotFound,

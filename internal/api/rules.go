@@ -447,6 +447,8 @@ func referencesOf(body any) (all []reference) {
 		add(need(policy.Use, disks), b.DiskID)
 	case model.DiskAssignOperation:
 		add(need(policy.Use, clusters), b.ClusterID)
+	case model.DeletedRestoreSpec:
+		add(need(policy.Create, projects), b.ProjectID)
 	case model.DiskCreateSpec:
 		localities = b.Affinities
 	}

@@ -14,25 +14,28 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+var deletedObjectColumns = []column[types.Deleted]{
+	{"ID", func(d types.Deleted) string { return d.ID }},
+	{"Name", func(d types.Deleted) string { return d.Name }},
+	{"Object", func(d types.Deleted) string { return strings.TrimPrefix(d.Object, "persistent-") }},
+	{"Project", func(d types.Deleted) string { return d.Project }},
+	{"Size", func(d types.Deleted) string { return gigabytesText(d.SizeGB) }},
+	{"Deleted", func(d types.Deleted) string { return timeText(d.DeletedTime) }},
+	{"By", func(d types.Deleted) string { return d.DeletedBy }},
+	{"Kept until", keptUntilText},
+}
+
 var recentlyDeleted = resource[types.Deleted, client.Deleted]{
 	noun: "deleted", short: "Undo the deletion of clusters, VMs and disks", example: "db",
 	client:     func(c *client.Client) client.Deleted { return c.Deleted },
 	ref:        func(d types.Deleted) ref { return ref{d.ID, d.Name} },
 	otherNames: claimNames,
-	columns: []column[types.Deleted]{
-		{"ID", func(d types.Deleted) string { return d.ID }},
-		{"Name", func(d types.Deleted) string { return d.Name }},
-		{"Object", func(d types.Deleted) string { return strings.TrimPrefix(d.Object, "persistent-") }},
-		{"Project", func(d types.Deleted) string { return d.Project }},
-		{"Size", func(d types.Deleted) string { return gigabytesText(d.SizeGB) }},
-		{"Deleted", func(d types.Deleted) string { return timeText(d.DeletedTime) }},
-		{"By", func(d types.Deleted) string { return d.DeletedBy }},
-		{"Kept until", keptUntilText},
-	},
-	optional:  []column[types.Deleted]{{"Claim", func(d types.Deleted) string { return d.Claim }}},
-	forPeople: []column[types.Deleted]{{"Comes back from", func(d types.Deleted) string { return d.Source }}},
-	list:      func(c client.Deleted, ctx context.Context, _ string) ([]types.Deleted, error) { return c.List(ctx) },
-	get:       client.Deleted.Get,
+	columns:    deletedObjectColumns,
+	details:    deletedObjectColumns,
+	optional:   []column[types.Deleted]{{"Claim", func(d types.Deleted) string { return d.Claim }}},
+	forPeople:  []column[types.Deleted]{{"Comes back from", func(d types.Deleted) string { return d.Source }}},
+	list:       func(c client.Deleted, ctx context.Context, _ string) ([]types.Deleted, error) { return c.List(ctx) },
+	get:        client.Deleted.Get,
 }
 
 func claimNames(d types.Deleted) []string {

@@ -207,6 +207,7 @@ func (s *testServer) config() api.Config {
 			VMs:             &fakeVMs{ids: ids, requests: s.requests},
 			Disks:           &fakeDisks{ids: ids, requests: s.requests},
 			Tasks:           &fakeTasks{},
+			Deleted:         struct{ api.Deleted }{}, // package files tests these commands
 			Webhooks:        struct{ api.Webhooks }{},
 			Volumes:         struct{ api.Volumes }{},
 			Accounts:        struct{ api.Accounts }{},

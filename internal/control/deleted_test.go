@@ -110,7 +110,8 @@ func TestVMAndDiskComeBack(t *testing.T) {
 		vm, disk = w.Done(w.restore(vm, "")), w.Done(w.restore(disk, ""))
 		_, err := w.restore(was, "")
 		controltest.Refused(t, err, model.CodeDeletedNotFound)
-		if v, d := getVM(w.World, vm), getDisk(w.World, disk); vm == was || v.Instance() != firstVM || d.ID == firstDisk || d.Volume != firstDisk {
+		v, d := getVM(w.World, vm), getDisk(w.World, disk)
+		if vm == was || v.Instance() != firstVM || d.ID == firstDisk || d.Volume != firstDisk {
 			t.Fatalf("got %+v and %+v, want new ids for what is on the host", v, d)
 		}
 
@@ -193,7 +194,8 @@ func TestWhatIsKeptGivesWay(t *testing.T) {
 	awaitKept(w.World)
 
 	entries, _, _ := store.AuditEntries.List(w.Store, store.Query{})
-	if purges := slices.DeleteFunc(slices.Clone(entries), func(e *model.AuditEntry) bool { return e.Detail != model.PurgedForSpace }); len(purges) != 3 {
+	purges := slices.DeleteFunc(slices.Clone(entries), func(e *model.AuditEntry) bool { return e.Detail != model.PurgedForSpace })
+	if len(purges) != 3 {
 		t.Errorf("got %d audit entries about the space, want 3", len(purges))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/deleted"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
 	"github.com/pleiad/pleiad/internal/control/cluster/upgrades"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
@@ -49,7 +50,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		}
 	}
 	for _, r := range []any{
-		&addons.Reconciler{},
+		&addons.Reconciler{}, &deleted.Reconciler{},
 		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{}, &backups.Reconciler{},
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
 		&pools.Autoscaler{}, &warm.Reconciler{}, &changelogs.Reconciler{}, &buckets.Keeper{}, &buckets.Sweeper{},

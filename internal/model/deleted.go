@@ -39,7 +39,7 @@ type Deleted struct {
 // DeletedRestoreSpec undoes a deletion.
 type DeletedRestoreSpec struct {
 	Name      string `json:"name,omitempty" doc:"Default: the name that the object had."`
-	ProjectID string `json:"projectId,omitempty" doc:"Another project of the same tenant. Default: the project that had the object."`
+	ProjectID string `json:"projectId,omitempty" maxLength:"64" doc:"Another project of the same tenant. Default: the project that had the object."`
 }
 
 // Undo is set in an object that is being deleted, and that will be kept. The request decides it, so that it can tell its user.

@@ -263,7 +263,7 @@ export const t = {
     containerImage: "Container image",
     stopHelp: "This interrupts everything that runs on the VM.",
     stopFirst: (name: string) => `You must stop ${name} before you can delete it`,
-    deleteHelp: "This deletes the VM and its boot disk. You cannot undo it.",
+    deleteHelp: "This deletes the VM and its boot disk.",
   },
   console: {
     connecting: "Connecting…",
@@ -292,7 +292,7 @@ export const t = {
     snapshotOf: "Snapshot of",
     copyOf: "Copy of",
     managed: "This disk belongs to a cluster, which manages it.",
-    deleteHelp: "This deletes all data on the disk. You cannot undo it.",
+    deleteHelp: "This deletes all data on the disk.",
   },
   project: {
     title: "Projects",
@@ -347,6 +347,7 @@ export const t = {
       ENTER_MAINTENANCE_MODE: "The host returns to service. Nodes that have moved do not come back.",
     } as Partial<Record<string, string>>,
   },
+  deleted: "Recently deleted",
   audit: {
     title: "Audit log",
     summary: "Who changed what, and what was refused.",

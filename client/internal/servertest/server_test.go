@@ -96,7 +96,7 @@ func realServer(t *testing.T) (*client.Client, *operations, *store.Store, *httpt
 	server := serve(t, api.New(api.Config{
 		Services: api.Services{
 			Pools: ops, WarmPools: ops, ClusterBackups: struct{ api.ClusterBackups }{},
-			Protection: struct{ api.Protection }{},
+			Protection: struct{ api.Protection }{}, Deleted: struct{ api.Deleted }{},
 			ChangeLogs: struct{ api.ChangeLogs }{},
 			Buckets:    struct{ api.Buckets }{},
 			Volumes:    struct{ api.Volumes }{}, Webhooks: struct{ api.Webhooks }{},

@@ -2,11 +2,12 @@ import { accountPage } from "../pages/account/Account";
 import { auditSection } from "../pages/auditSection";
 import { backupSection } from "../pages/Backups";
 import { clusterSection } from "../pages/clusters/Clusters";
+import { deletedPage } from "../pages/deletedPage";
 import { diskSection } from "../pages/Disks";
 import { flavorSection } from "../pages/Flavors";
 import { hostSection } from "../pages/hosts/Hosts";
 import { imageSection } from "../pages/Images";
-import { orphanSection } from "../pages/Orphans";
+import { orphanSection } from "../pages/orphanSection";
 import { replicaSection } from "../pages/Replicas";
 import { settingsPage } from "../pages/settings/page";
 import { setupPage } from "../pages/setup/Setup";
@@ -21,7 +22,9 @@ import type { Destination, Section } from "../parts/section";
 import { t } from "../text";
 
 const groups: { title?: string; sections: Destination[] }[] = [
-  { sections: [setupPage, clusterSection, vmSection, diskSection, backupSection, projectSection] },
+  {
+    sections: [setupPage, clusterSection, vmSection, diskSection, backupSection, deletedPage, projectSection],
+  },
   {
     title: t.nav.infrastructure,
     sections: [hostSection, imageSection, subnetSection, flavorSection, warmPoolSection, orphanSection],

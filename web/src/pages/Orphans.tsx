@@ -1,24 +1,18 @@
-import { Ghost } from "lucide-preact";
-import { on, type Schema } from "../api/client";
+import { on } from "../api/client";
 import { orphans, type Orphan } from "../api/store";
-import { canOnSystem } from "../api/stream";
 import { term } from "../format";
 import { commonFacts, factsFrom, hostColumn, nameColumn, optional, timeColumn } from "../parts/columns";
-import { deleteAction, detail, ListPage, section, type Section } from "../parts/section";
+import { deleteAction, detail, ListPage } from "../parts/section";
 import { t } from "../text";
 import { ProblemNotice } from "../ui/Notice";
 import { Facts, Page } from "../ui/Page";
 import type { Column } from "../ui/Table";
 import { Time } from "../ui/Time";
+import { orphanSection } from "./orphanSection";
 
-export const orphanSection: Section<Schema["Orphan"]> = section({
-  ...t.orphan,
-  icon: Ghost,
-  collection: orphans,
-  allowed: () => canOnSystem("view"),
-  List: () => <ListPage of={orphanSection} columns={columns} />,
-  Detail: detail(orphans, OrphanPage),
-});
+export const OrphanList = () => <ListPage of={orphanSection} columns={columns} />;
+
+export const OrphanDetail = detail(orphans, OrphanPage);
 
 const columns: Column<Orphan>[] = [
   nameColumn(orphans),

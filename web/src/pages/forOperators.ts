@@ -4,3 +4,5 @@ export { default as FlavorForm } from "./FlavorForm";
 export { default as HostForm } from "./hosts/HostForm";
 export { default as Machines } from "./hosts/Machines";
 export { default as Settings } from "./settings/Settings";
+export { default as DeletedList } from "./Deleted";
+export { OrphanDetail, OrphanList } from "./Orphans";

@@ -1,4 +1,4 @@
-// The parts that only operators need. They load together, because each further download also
+// The parts that only operators need, and others that are rarely opened. They load together, because each further download also
 // splits the code that the first page loads.
 import { lazy } from "../ui/lazy";
 
@@ -10,3 +10,6 @@ export const FlavorForm = lazy(async () => ({ default: (await load()).FlavorForm
 export const HostForm = lazy(async () => ({ default: (await load()).HostForm }));
 export const Machines = lazy(async () => ({ default: (await load()).Machines }));
 export const Settings = lazy(async () => ({ default: (await load()).Settings }));
+export const DeletedList = lazy(async () => ({ default: (await load()).DeletedList }));
+export const OrphanList = lazy(async () => ({ default: (await load()).OrphanList }));
+export const OrphanDetail = lazy(async () => ({ default: (await load()).OrphanDetail }));

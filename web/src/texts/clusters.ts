@@ -45,7 +45,7 @@ export const clusterTexts = {
     upgradeTitle: (name: string) => `Upgrade ${name}`,
     upgradeHelp:
       "Pleiad replaces the nodes one at a time. A database with one server, or a Spark master, is down while it is replaced.",
-    deleteHelp: "This deletes all nodes and everything that runs on them. You cannot undo it.",
+    deleteHelp: "This deletes all nodes and everything that runs on them.",
     skipChecks: "Skip the checks",
     skipChecksHint: "Do not look for removed APIs and disruption budgets first",
     upgradeTo: (version: string) => `Upgrade available: ${version}`,

@@ -56,4 +56,40 @@ export default [
       await remove(page, "hasty");
     },
   },
+  {
+    name: "a deleted database comes back, and an owner purges it",
+    as: "owner",
+    async run(page) {
+      const dialog = page.getByRole("dialog");
+      const row = (name: string) => page.getByRole("row").filter({ hasText: name });
+      await page.goto("/clusters/new");
+      await fill(page, {
+        Name: "regret",
+        Project: "acme / web",
+        Type: "Message queue",
+        "Deletion protection": false,
+      });
+      await button(page, "Create cluster").click();
+      await seeState(page, "Ready");
+      await remove(page, "regret");
+
+      await page.goto("/deleted");
+      await button(row("regret"), "Restore").click();
+      await see(dialog, /It gets its data from \d data disks?/);
+      await checkAccessibility(page, "dialog");
+      await fill(dialog, { Name: "relief" });
+      await dialog.locator("[type=submit]").click();
+      await seeState(page, "Ready");
+      await remove(page, "relief");
+
+      await page.goto("/deleted");
+      await row("relief").waitFor();
+      await checkAccessibility(page);
+      await button(row("relief"), "Purge").click();
+      await see(dialog, "the deleted cluster relief");
+      await dialog.getByRole("textbox").fill("relief");
+      await dialog.locator("[type=submit]").click();
+      await seeGone(row("relief"));
+    },
+  },
 ] satisfies Scenario[];

@@ -70,7 +70,7 @@ func (l *Ledger) Lease(tx *store.Tx, s *model.Subnet, h Holder, owners []string)
 		}
 		out = append(out, a)
 	}
-	out, err := l.leaseKept(tx, s, h, owners, out)
+	out, err := leaseKept(l, tx, s, h, owners, out)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func (l *Ledger) Lease(tx *store.Tx, s *model.Subnet, h Holder, owners []string)
 }
 
 // leaseKept gives the addresses of deleted VMs to the owners that have none in leased yet.
-func (l *Ledger) leaseKept(tx *store.Tx, s *model.Subnet, h Holder, owners []string, leased []netip.Addr) ([]netip.Addr, error) {
+func leaseKept(l *Ledger, tx *store.Tx, s *model.Subnet, h Holder, owners []string, leased []netip.Addr) ([]netip.Addr, error) {
 	for len(leased) < len(owners) && h.TenantID != "" { // a warm pool takes only what is free
 		freed, err := reclaim(tx, l.Store, s.ID, h.TenantID)
 		if err != nil || len(freed) == 0 {

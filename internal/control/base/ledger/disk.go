@@ -42,7 +42,7 @@ func (l *Ledger) ResizeDisk(tx *store.Tx, d *model.Disk, capacityGB int) error {
 
 // checkSpace checks that the datastore of a disk has room for more bytes.
 func (l *Ledger) checkSpace(tx *store.Tx, d *model.Disk, tenantID string, more int64) error {
-	if fits, err := l.makeSpace(tx, tenantID, model.Mount{HostID: d.HostID, Name: d.Datastore}, more); fits || err != nil {
+	if fits, err := makeSpace(l, tx, tenantID, model.Mount{HostID: d.HostID, Name: d.Datastore}, more); fits || err != nil {
 		return err
 	}
 	return model.Errorf(model.CodeNotEnoughDatastore, "the datastore of disk %s has no room for %d GB more", d.Name, more>>30).

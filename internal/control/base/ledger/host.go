@@ -18,7 +18,7 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 			continue
 		}
 		if p.Purges { // if that is not enough, spares give way too
-			if _, err := l.makeSpace(tx, p.TenantID, model.Mount{HostID: p.HostID, Name: p.Datastore}, p.Resources.Disk); err != nil {
+			if _, err := makeSpace(l, tx, p.TenantID, model.Mount{HostID: p.HostID, Name: p.Datastore}, p.Resources.Disk); err != nil {
 				return cmp.Or(store.IgnoreNotFound(err), errHostFull)
 			}
 		}

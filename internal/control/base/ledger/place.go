@@ -120,7 +120,7 @@ func (l *Ledger) claim(ctx context.Context, r placement.Request) ([]placement.Pl
 			}
 		case others == nil || ctx.Err() != nil:
 			l.claims.begin()
-			if places := l.overRemains(r, place); places != nil {
+			if places := overRemains(l, r, place); places != nil {
 				return places, nil
 			}
 			l.claims.withdraw()
@@ -166,7 +166,7 @@ func (l *Ledger) CheckCapacity(ctx context.Context, r placement.Request) (err er
 	}
 
 	choose := func(r placement.Request) ([]placement.Placement, error) { return l.fleet.Choose(r, nil) }
-	if _, err = choose(r); err == nil || l.overRemains(r, choose) != nil {
+	if _, err = choose(r); err == nil || overRemains(l, r, choose) != nil {
 		return nil
 	}
 	return l.refusal(ctx, r, err)

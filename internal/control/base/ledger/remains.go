@@ -152,7 +152,7 @@ func freeSpace(r store.Reader, h placement.Host, u *model.HostUsage, datastore s
 
 // makeSpace purges remains until a datastore has room for more bytes, and reports whether it has. The caller must abort the
 // transaction otherwise.
-func (l *Ledger) makeSpace(tx *store.Tx, tenantID string, at model.Mount, more int64) (bool, error) {
+func makeSpace(l *Ledger, tx *store.Tx, tenantID string, at model.Mount, more int64) (bool, error) {
 	h, _ := l.host(at.HostID)
 	for {
 		u, err := HostUsages.Get(tx, at.HostID)
@@ -170,7 +170,7 @@ func (l *Ledger) makeSpace(tx *store.Tx, tenantID string, at model.Mount, more i
 }
 
 // overRemains runs a placement that has failed again, with the space of all remains.
-func (l *Ledger) overRemains(r placement.Request, place func(placement.Request) ([]placement.Placement, error)) []placement.Placement {
+func overRemains(l *Ledger, r placement.Request, place func(placement.Request) ([]placement.Placement, error)) []placement.Placement {
 	kept, _ := Kept(l.Store, store.Query{}) // fails only for an unknown index
 	if len(kept) == 0 || r.Yields {
 		return nil
@@ -178,7 +178,8 @@ func (l *Ledger) overRemains(r placement.Request, place func(placement.Request) 
 
 	r.Spares = slices.Clone(r.Spares)
 	for _, k := range kept {
-		r.Spares = append(r.Spares, placement.Spare{ID: k.ID, HostID: k.Place().HostID, Datastore: k.Place().Datastore, Resources: k.Reserved()})
+		at := k.Place()
+		r.Spares = append(r.Spares, placement.Spare{ID: k.ID, HostID: at.HostID, Datastore: at.Datastore, Resources: k.Reserved()})
 	}
 
 	places, _ := place(r) // the first error is the one to report

@@ -103,6 +103,8 @@ func (r *Reconciler) isRecorded(cl *model.Cluster, d kind.Decision) bool {
 	return reflect.DeepEqual(&described, cl)
 }
 
+func markDeleting(v *model.VM) { v.Deleting, v.Conditions = true, nil }
+
 // changeUnwanted changes a node that is leaving its cluster, unless the cluster has taken it
 // back since.
 func (r *Reconciler) changeUnwanted(ctx context.Context, w *reconcile.Writer, clusterID, vmID string, change func(*model.VM)) error {

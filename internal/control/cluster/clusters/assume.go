@@ -11,7 +11,7 @@ import (
 // them. It is for a fork of the store.
 func AssumeDone(c *Core, tx *store.Tx, cl *model.Cluster) error {
 	if cl.State == model.ClusterPendingDelete {
-		return (&Reconciler{Core: c}).forget(tx, cl.ID)
+		return c.remover().Forget(tx, cl.ID)
 	}
 	if cl.Action, cl.Restart, cl.Disruptions = nil, nil, nil; cl.TaskID != "" {
 		cl.State, cl.Endpoint = model.ClusterReady, cmp.Or(cl.Endpoint, "unknown")

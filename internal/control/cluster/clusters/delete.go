@@ -2,11 +2,15 @@ package clusters
 
 import (
 	"context"
+	"errors"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/base/undo"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
+	"github.com/pleiad/pleiad/internal/control/cluster/teardown"
+	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -76,4 +80,13 @@ func (s *Service) checkDeletable(tx *store.Tx, cl *model.Cluster, withVolumes bo
 		}
 	}
 	return err
+}
+
+func (c *Core) remover() teardown.Remover {
+	return teardown.Remover{Base: c.Base, Ledger: c.Ledger, Types: c.Types(), View: c.View, Erase: Erase}
+}
+
+// Erase deletes the secrets and the history of a cluster that is gone.
+func Erase(tx *store.Tx, id string) error {
+	return errors.Join(store.IgnoreNotFound(Secrets.Delete(tx, id)), deployment.PutAccounts(tx, id, nil), history.Forget(tx, id))
 }

@@ -119,7 +119,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	switch cl.State {
 	case model.ClusterPendingDelete:
-		return 0, r.showRetry(ctx, w, id, r.delete(ctx, w, cl))
+		return 0, r.showRetry(ctx, w, id, r.remover().Delete(ctx, w, cl))
 	case model.ClusterFatalError:
 		return 0, nil
 	}
@@ -132,7 +132,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	view, err := r.View(cl)
 	if err == nil {
-		err = keepFounders(r.Store, &view)
+		err = datadisks.KeepFounders(r.Store, &view)
 	}
 	if err == nil {
 		view.AddOnInputs, err = r.addOnInputs(cl, k)
@@ -149,12 +149,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		return 0, r.showRetry(ctx, w, id, err)
 	}
 	keeper := datadisks.Keeper{Base: r.Base, Writer: w, Ledger: r.Ledger}
-	serves := d.Ready
 	if err := keeper.TendFor(ctx, view, &d); err != nil {
 		return 0, r.showRetry(ctx, w, id, err)
-	}
-	if cl.Founders != nil { // the other nodes get their disks later
-		d.Ready, d.Progress = serves && d.Failed == nil, holdSteps(d.Progress)
 	}
 	if cl.TaskID != "" {
 		r.addConsole(ctx, view, d.Failed)

@@ -8,6 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/steady"
+	"github.com/pleiad/pleiad/internal/control/cluster/teardown"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
@@ -32,7 +33,7 @@ const (
 	stepReserve      = "RESERVE_RESOURCE"
 	stepCreateVMs    = "CREATE_VM"
 	stepReplaceNodes = "CHANGE_CLUSTER_VERSION_REPLACE_NODES"
-	stepDeleteVMs    = "DELETE_CLUSTER_DELETE_VMS"
+	stepDeleteVMs    = teardown.StepDeleteVMs
 	stepForget       = "DELETE_CLUSTER_DOCUMENT"
 )
 

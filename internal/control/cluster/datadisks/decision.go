@@ -22,6 +22,11 @@ func (k *Keeper) TendFor(ctx context.Context, view kind.View, d *kind.Decision) 
 
 	d.Conditions = append(d.Conditions, status.Condition)
 	d.Failed = cmp.Or(status.Trouble, d.Failed)
+	if view.Cluster.Founders != nil { // the other nodes get their disks later
+		d.Ready, d.Progress = d.Ready && d.Failed == nil, holdSteps(d.Progress)
+		return nil
+	}
+
 	d.Ready = d.Ready && !status.Busy
 	return nil
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/base/undo"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
-	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -150,7 +149,7 @@ func (r request) handOver(tx *store.Tx, cl *model.Cluster, from source, dataDisk
 	if _, err := undo.Take(tx, r.kept.ID); err != nil {
 		return nil, err
 	}
-	if err := clusters.Bequeath(tx, r.kept.ID, cl.ID); err != nil {
+	if err := bequeath(tx, r.kept.ID, cl.ID); err != nil {
 		return nil, err
 	}
 

@@ -104,7 +104,7 @@ func (a *assessment) image(was, now *model.Image) {
 		return
 	}
 
-	a.loseKept(was.Meta, func(r *model.Remains) bool { return r.VM != nil && r.VM.SourceImageID == was.ID })
+	loseKept(a, was.Meta, func(r *model.Remains) bool { return r.VM != nil && r.VM.SourceImageID == was.ID })
 	if was.ProjectID != "" {
 		a.in(was.ProjectID)
 		a.loseData(one(was.Meta), "image %s, which may be the only copy of a VM", was.Name)
@@ -129,7 +129,7 @@ func (a *assessment) image(was, now *model.Image) {
 
 func (a *assessment) flavor(was, now *model.Flavor) {
 	if now == nil {
-		a.neededByPools("flavor", was.Name, func(p model.Pool) bool {
+		neededByPools(a, "flavor", was.Name, func(p model.Pool) bool {
 			return was.Kind == model.FlavorVM && p.Flavor == was.Name || was.Kind == model.FlavorEphemeralDisk && p.DiskFlavor == was.Name
 		})
 	}
@@ -137,11 +137,11 @@ func (a *assessment) flavor(was, now *model.Flavor) {
 
 func (a *assessment) zone(was, now *model.Zone) {
 	if now == nil {
-		a.neededByPools("availability zone", was.Name, func(p model.Pool) bool { return p.ZoneID == was.ID })
+		neededByPools(a, "availability zone", was.Name, func(p model.Pool) bool { return p.ZoneID == was.ID })
 	}
 }
 
-func (a *assessment) neededByPools(noun, name string, needs func(model.Pool) bool) {
+func neededByPools(a *assessment, noun, name string, needs func(model.Pool) bool) {
 	needing := a.complete("", "", func(b *model.ClusterBackup) bool { return slices.ContainsFunc(b.Pools, needs) })
 	if len(needing) > 0 {
 		a.lose(ofBackups(needing), "the %s %s, which the pools in %s have: %s", noun, name, model.Count(len(needing), "backup"), ofBackups(needing))

@@ -25,7 +25,7 @@ func (a *assessment) cluster(was, now *model.Cluster) {
 		a.noteLastBackup(now)
 	}
 	if now.State == model.ClusterPendingDelete {
-		a.noteUndo(now.Undo)
+		noteUndo(a, now.Undo)
 	}
 
 	a.schedule(was, now)
@@ -82,7 +82,7 @@ func (a *assessment) nodes(was, now *model.Cluster) {
 	if len(doomed) == 0 {
 		return
 	}
-	a.loseRootDisks(doomed)
+	loseRootDisks(a, doomed)
 
 	// A successor takes over the data disk of its predecessor.
 	disks := find(a, store.Disks, "clusterId", now.ID, func(d *model.Disk) bool {
@@ -124,7 +124,7 @@ func (a *assessment) nodesOf(cl *model.Cluster, match func(*model.VM) bool) []*m
 	return find(a, store.VMs, "clusterId", cl.ID, func(v *model.VM) bool { return !v.Deleting && match(v) })
 }
 
-func (a *assessment) loseRootDisks(nodes []*model.VM) {
+func loseRootDisks(a *assessment, nodes []*model.VM) {
 	a.lose(ofVMs(nodes), "what is stored only on the root disks of %s: %s", model.Count(len(nodes), "node"), ofVMs(nodes))
 }
 
@@ -167,7 +167,7 @@ func (a *assessment) task(t *model.Task) {
 	case model.OpEnterMaintenance:
 		nodes := find(a, store.VMs, "hostId", t.Entity.ID, func(v *model.VM) bool { return v.ClusterID != "" && !v.Deleting })
 		if len(nodes) > 0 {
-			a.loseRootDisks(nodes)
+			loseRootDisks(a, nodes)
 		}
 	}
 }

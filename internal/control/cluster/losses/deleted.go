@@ -9,7 +9,7 @@ import (
 )
 
 // noteUndo says whether a deletion can be undone.
-func (a *assessment) noteUndo(u model.Undo) {
+func noteUndo(a *assessment, u model.Undo) {
 	switch {
 	case !u.IsSet():
 		a.note("This cannot be undone.")
@@ -55,7 +55,7 @@ func ofRemains(all []*model.Remains) things {
 }
 
 // loseKept finds the deleted VMs and disks that go with a host, a subnet or an image. They may be any tenant's, so it only counts them.
-func (a *assessment) loseKept(basis model.Meta, needs func(*model.Remains) bool) {
+func loseKept(a *assessment, basis model.Meta, needs func(*model.Remains) bool) {
 	kept := find(a, store.Remains, "", "", func(r *model.Remains) bool { return r.Purged == "" && needs(r) })
 	if len(kept) > 0 {
 		a.loseData(one(basis), "%d of the recently deleted VMs and disks, which cannot be restored without %s", len(kept), basis.Name)
@@ -65,6 +65,6 @@ func (a *assessment) loseKept(basis model.Meta, needs func(*model.Remains) bool)
 func (a *assessment) subnet(was, now *model.Subnet) {
 	inSubnet := func(n model.VMNetwork) bool { return n.SubnetID == was.ID }
 	if now == nil {
-		a.loseKept(was.Meta, func(r *model.Remains) bool { return r.VM != nil && slices.ContainsFunc(r.VM.Networks, inSubnet) })
+		loseKept(a, was.Meta, func(r *model.Remains) bool { return r.VM != nil && slices.ContainsFunc(r.VM.Networks, inSubnet) })
 	}
 }

@@ -51,7 +51,7 @@ func (a *assessment) disk(was, now *model.Disk) {
 	}
 
 	a.in(was.ProjectID)
-	defer a.noteUndo(cmp.Or(now, was).Undo)
+	defer noteUndo(a, cmp.Or(now, was).Undo)
 	if was.Claim != "" {
 		a.loseData(one(was.Meta), "%s %s (%d GB), which has the data of %s", nounOf(was), was.Name, was.CapacityGB, was.Claim)
 		if isVolume := strings.Count(was.Claim, "/") == 2; isVolume {
@@ -85,7 +85,7 @@ func (a *assessment) vm(was, now *model.VM) {
 	a.in(was.ProjectID)
 	a.loseData(one(was.Meta), "VM %s with %s: %s", was.Name, model.Count(len(own.names), disk), own)
 	a.note("It has no backup.")
-	a.noteUndo(cmp.Or(now, was).Undo)
+	noteUndo(a, cmp.Or(now, was).Undo)
 }
 
 func (a *assessment) orphan(was, now *model.Orphan) {
@@ -99,7 +99,7 @@ func (a *assessment) host(was, now *model.Host) {
 		return
 	}
 
-	a.loseKept(model.Meta{ID: was.ID, Kind: was.Kind, Name: was.Title()}, func(r *model.Remains) bool { return r.Place().HostID == was.ID })
+	loseKept(a, model.Meta{ID: was.ID, Kind: was.Kind, Name: was.Title()}, func(r *model.Remains) bool { return r.Place().HostID == was.ID })
 	if disks := find(a, store.Disks, "hostId", was.ID, (*model.Disk).IsSetAside); len(disks) > 0 {
 		a.loseData(ofDisks(disks), "%s that clusters have set aside: %s", amount(disks, dataDisk), ofDisks(disks))
 	}

@@ -19,7 +19,8 @@ func (r *Reconciler) keep(tx *store.Tx, id string) error {
 
 	kept := *v
 	kept.Deleting, kept.Undo, kept.TaskID, kept.Conditions = false, model.Undo{}, "", nil
-	if err := undo.Keep(tx, &model.Remains{ID: v.ID, Name: v.Name, Undo: v.Undo, VM: &kept}, model.Deleted{ProjectID: v.ProjectID}); err != nil {
+	remains := &model.Remains{ID: v.ID, Name: v.Name, Undo: v.Undo, VM: &kept}
+	if err := undo.Keep(tx, remains, model.Deleted{ProjectID: v.ProjectID}); err != nil {
 		return err
 	}
 

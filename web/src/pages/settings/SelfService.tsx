@@ -1,11 +1,15 @@
 import type { Deployment } from "../../api/store";
+import { NumberInput } from "../../parts/fields";
 import { t } from "../../text";
+import { deletedTexts } from "../../texts/deleted";
 import { Checkbox } from "../../ui/Form";
 import { AddressLimitInput } from "../tenancy/Addresses";
 import { changeSettings, Setting } from "./Setting";
 
-/** SelfService has the settings for what new clusters and tenants start with. */
-export function SelfService({ deployment: { creatorOwns, addressLimit } }: { deployment: Deployment }) {
+/** SelfService has the settings for what new clusters and tenants start with, and for undoing deletions. */
+export function SelfService({ deployment }: { deployment: Deployment }) {
+  const { creatorOwns, addressLimit, undoDays = 0, undoLimitGb = 0 } = deployment;
+  const undo = deletedTexts.setting;
   return (
     <>
       <Setting
@@ -23,6 +27,27 @@ export function SelfService({ deployment: { creatorOwns, addressLimit } }: { dep
         send={(values) => changeSettings({ addressLimit: values("limit") })}
       >
         <p>{t.addressLimit.value(addressLimit)}</p>
+      </Setting>
+      <Setting
+        title={undo.title}
+        help={undo.help}
+        fields={
+          <>
+            <NumberInput label={undo.days} hint={undo.daysHint} name="days" max={365} initial={undoDays} />
+            <NumberInput
+              label={undo.limit}
+              hint={undo.limitHint}
+              name="limit"
+              unit="GB"
+              initial={undoLimitGb}
+            />
+          </>
+        }
+        send={(values) =>
+          changeSettings({ undoDays: Number(values("days")), undoLimitGb: Number(values("limit")) })
+        }
+      >
+        <p>{undoDays ? undo.on(undoDays, undoLimitGb) : undo.off}</p>
       </Setting>
     </>
   );
