@@ -55,7 +55,7 @@ targets:
       - {name: postgresql-alone, minutes: 15, paths: kinds/postgresql/, with: {RUN: TestDatabases/postgresql1}}
       - {name: valkey, minutes: 15, paths: kinds/valkey/ test/e2e/valkey_, with: {RUN: TestDatabases/valkey}}
       - {name: meetings, minutes: 10, paths: test/e2e/arbiter_ internal/control/cluster/servicing/, with: {RUN: TestOperationsMeet}}
-      - {name: mistakes, minutes: 20, paths: test/e2e/mistakes_ internal/control/cluster/backups/ internal/control/cluster/deleted/, with: {RUN: TestMistakes}}
+      - {name: mistakes, minutes: 10, paths: test/e2e/mistakes_ internal/control/cluster/backups/ internal/control/cluster/deleted/, with: {RUN: TestMistakes}}
 
   - target: test-lost-quorum
     shows: Kubernetes and each kind with a script `revive` recover from one survivor of three, and from a backup
@@ -151,6 +151,7 @@ targets:
       - {name: swarm-mishaps, minutes: 12, paths: +repair kinds/swarm/ test/e2e/mishaps_, with: {RUN: TestSwarmMishaps}}
       - {name: add-ons, minutes: 15, paths: +addons test/e2e/addons_, with: {RUN: TestAddOns, SKIP: "TestAddOns/(warm|backups|failover)"}}
       - {name: backups, minutes: 15, paths: +addons +data test/e2e/backups_, with: {RUN: "TestAddOns/(warm|backups|failover)"}}
+      - {name: undo, minutes: 10, paths: test/e2e/mistakes_ internal/control/cluster/deleted/, with: {RUN: TestUndo}}
       - {name: defaults, minutes: 8, paths: nodeimage/common/ test/e2e/defaults_, with: {RUN: TestNodeDefaults}}
       - {name: tour, minutes: 12, paths: test/e2e/tour_, with: {RUN: TestTour}}
       - {name: vsphere, minutes: 10, paths: internal/hypervisor/vsphere/ test/e2e/vsphere_, with: {RUN: TestVSphere}}

@@ -21,6 +21,12 @@ func TestMistakes(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestUndo deletes a claim, a Kubernetes cluster, a VM and a disk, and gets their data back.
+func TestUndo(t *testing.T) {
+	skipIfQuick(t)
+	b := newBox(t)
 	t.Run("kubernetes", func(t *testing.T) { undoInKubernetes(t, b) })
 	t.Run("vm", func(t *testing.T) { undoVM(t, b) })
 }
@@ -117,7 +123,7 @@ func undoInKubernetes(t *testing.T, b *box) {
 func undoVM(t *testing.T, b *box) {
 	image := get[[]model.Image](t, b, "image", "list")[0]
 	b.run(t, 3*time.Minute, "vm", "create", "-n", "build", "-f", "tiny", "-i", image.ID, "-d", "root cluster-vm-disk boot=true, scratch cluster-vm-disk 1")
-	b.run(t, time.Minute, "disk", "create", "-n", "cache", "-c", "1", "-a", "vm:build")
+	b.run(t, time.Minute, "disk", "create", "-n", "cache", "-f", "default-disk", "-c", "1", "-a", "vm:build")
 	host, instance := b.instanceOf(t, get[model.VM](t, b, "vm", "show", "build"))
 
 	run := func(script string) string {

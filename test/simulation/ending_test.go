@@ -42,6 +42,7 @@ func finish(w *world) {
 
 	checkOutcomes(w)
 	audit(w)
+	checkUndo(w)
 }
 
 // reopenHosts cancels evacuations that leave too little room, or that wait for a disk which was set aside.

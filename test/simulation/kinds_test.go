@@ -72,6 +72,8 @@ func install(t testing.TB) *installation {
 		in.Done(s.Tenancy.CreateFlavor(ctx, controltest.VMFlavor(name, float64(3+i))))
 	}
 
+	in.Done(s.Deployment.UpdateDeployment(ctx, model.DeploymentUpdateSpec{UndoDays: new(model.MaxUndoDays)}))
+
 	for _, p := range profiles {
 		for _, version := range images {
 			name := p.name + "-" + version

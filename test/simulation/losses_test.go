@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -54,4 +55,34 @@ func checkLastBackup(w *world, a accepted) {
 	if a.wasSettled && !w.harmed && !w.delayed && !isSaved {
 		fail(ruleLoss, "no last backup has the writes from before %q", a.line)
 	}
+}
+
+// checkUndo restores a deleted cluster, whatever it was doing at its deletion. The rule for data then holds again.
+func checkUndo(w *world) {
+	kept, err := store.Remains.Get(w.store, w.clusterID)
+	if err != nil {
+		return
+	}
+
+	hasGivenUp := kept.Cluster.Restore != nil || kept.Cluster.Recovery != nil || w.destroyed
+	if hasGivenUp || kept.Undo.Newest == nil {
+		w.acknowledged = nil
+	}
+
+	task, err := w.Deleted.Restore(context.Background(), w.clusterID, model.DeletedRestoreSpec{})
+	if err != nil {
+		fail(ruleLoss, "the deletion cannot be undone: %v", err)
+	}
+
+	w.clusterID, w.voters, w.primary = task.Entity.ID, nil, nil
+	w.accepted = []accepted{{line: "pleiad deleted restore db", task: task}}
+	w.move(func() {})
+	if w.wait(patience, isSettled); !isSettled(w) && !setsBadSetting(w) {
+		fail(ruleProgress, "the restored cluster does not settle:\n%s", describe(w))
+	}
+	audit(w)
+}
+
+func setsBadSetting(w *world) bool {
+	return w.profile.setting != "" && w.cluster().Settings[w.profile.setting] == w.profile.badValue()
 }

@@ -44,7 +44,8 @@ func (s *Service) sourceOf(kept *model.Remains) (source, error) {
 	}
 
 	from.lostNewest = found < len(kept.Undo.Newest)
-	if len(from.dataDisks[""])+len(from.dataDisks[model.ServiceGroup]) > 0 {
+	canStart := len(from.dataDisks[""])+len(from.dataDisks[model.ServiceGroup]) > 0
+	if canStart && kept.Cluster.Restore == nil { // a restore may have left the disks half written
 		return from, nil
 	}
 
