@@ -26,7 +26,7 @@ var deletedObjectColumns = []column[types.Deleted]{
 }
 
 var recentlyDeleted = resource[types.Deleted, client.Deleted]{
-	noun: "deleted", short: "Undo the deletion of clusters, VMs and disks", example: "db",
+	noun: "deleted", short: "Restore or purge deleted clusters, VMs and disks", example: "db",
 	client:     func(c *client.Client) client.Deleted { return c.Deleted },
 	ref:        func(d types.Deleted) ref { return ref{d.ID, d.Name} },
 	otherNames: claimNames,
@@ -87,7 +87,7 @@ func deletedList(s *session) *cobra.Command {
 func deletedRestore(s *session) *cobra.Command {
 	var spec types.DeletedRestoreSpec
 	var noWait bool
-	c := recentlyDeleted.unscopedCommand(s, "restore", "Undo a deletion", func(ctx context.Context, api *client.Client, args []string) error {
+	c := recentlyDeleted.unscopedCommand(s, "restore", "Restore a deleted cluster, VM or disk", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := recentlyDeleted.find(ctx, s, args[0])
 		if err != nil {
 			return err

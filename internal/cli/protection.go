@@ -17,7 +17,7 @@ func protectionCommands[T, C any](s *session, r resource[T, C]) []*cobra.Command
 	}
 	return []*cobra.Command{
 		command("protect", "Refuse to delete "+r.one(), true),
-		command("unprotect", "Turn off the deletion protection of "+r.one(), false),
+		command("unprotect", "Remove the deletion protection of "+r.one(), false),
 	}
 }
 
@@ -34,7 +34,7 @@ func onText(on bool) string {
 }
 
 func projectDefaultProtection(s *session) *cobra.Command {
-	const short = "Decide whether a project's new clusters, VMs and disks get deletion protection"
+	const short = "Choose whether a project protects its new clusters, VMs and disks"
 	c := projects.objectCommand(s, "default-protection", short, func(ctx context.Context, api *client.Client, args []string) error {
 		word, err := input.Keyword(args[1], "on", "off")
 		if err != nil {

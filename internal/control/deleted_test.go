@@ -2,6 +2,7 @@ package control_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
@@ -409,4 +412,38 @@ func TestKubernetesGetsItsVolumesBack(t *testing.T) {
 
 	w.Done(w.s.Clusters.Delete(ctx, id, model.ClusterDeleteOptions{Volumes: true}))
 	checkVolumes(w.Done(w.s.Deleted.Restore(ctx, id, model.DeletedRestoreSpec{})))
+}
+
+func TestRestoreOfVolumesNeedsQuota(t *testing.T) {
+	w, ctx := newBackupWorld(t, 64), t.Context()
+	setUndo(w.World, w.s, 7, 0)
+	id := w.create(controltest.ClusterSpec("demo", 1))
+	cl := fetch(w.World, store.Clusters, id)
+	v, err := w.s.Volumes.Create(ctx, cl, model.VolumeCreateSpec{Name: "orders", Claim: "shop/orders", CapacityGB: 5})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	backup := w.Done(w.backUp(id))
+	w.Clock.Advance(time.Second)
+	if err := w.s.Volumes.Delete(ctx, cl, v.ID); err != nil {
+		t.Fatal(err)
+	}
+	w.Update(func(tx *store.Tx) error {
+		p, err1 := store.Projects.Get(tx, w.Project)
+		hidden, err2 := backups.Secrets.Get(tx, backup)
+		p.ResourceTicket.Limits = append(p.ResourceTicket.Limits, model.QuotaLineItem{Key: "persistent-disk.capacity", Value: 1, Unit: "GB"})
+		hidden.Volumes = nil // as in a backup of v0.6.0
+		return errors.Join(err1, err2, store.Projects.Put(tx, p), backups.Secrets.Put(tx, hidden))
+	})
+
+	op := model.ClusterRestoreOperation{BackupID: backup}
+	_, err = w.s.Backups.RestoreCluster(tasks.RequestedBy(ctx, "ada"), id, op)
+	controltest.Refused(t, err, model.CodeQuotaError)
+
+	task := w.Finished(w.s.Backups.RestoreCluster(ctx, id, op)) // as Pleiad does for a lost control plane
+	if got := fmt.Sprint(task.Steps[0].Warnings); task.State != model.TaskCompleted || !strings.Contains(got, "demo/shop/orders") {
+		t.Errorf("got %s with the warnings %s, want a success that names the volume", controltest.Describe(task), got)
+	}
+	fetch(w.World, store.Deleted, v.ID)
 }

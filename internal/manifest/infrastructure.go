@@ -17,8 +17,8 @@ type Installation struct {
 	SeparateTenants   *bool             `json:"separateTenants,omitzero" doc:"Whether a host runs the containers of only one tenant at a time."`
 	CreatorOwns       *bool             `json:"creatorOwns,omitzero" doc:"Whether the creator of a cluster becomes its owner."`
 	AddressLimit      *string           `json:"addressLimit,omitzero" file:"clears" doc:"Address limit of new tenants."`
-	UndoDays          *int              `json:"undoDays,omitzero" doc:"Days for which deletions can be undone."`
-	UndoLimitGB       *int              `json:"undoLimitGb,omitzero" file:"clears" doc:"Size of the deleted disks that are kept for each tenant."`
+	UndoDays          *int              `json:"undoDays,omitzero" input:"count 0..365" doc:"Days for which deletions can be undone."`
+	UndoLimitGB       *int              `json:"undoLimitGb,omitzero" file:"clears" input:"gigabytes 0..1073741824" doc:"Size of the deleted disks that are kept for each tenant."`
 	PrometheusURL     *string           `json:"prometheusUrl,omitzero" file:"clears" doc:"Prometheus that the web page links to."`
 	WebhookNetworks   []string          `json:"webhookNetworks,omitzero" file:"clears,unordered" doc:"Private addresses and ranges that webhooks may connect to."`
 	WebhookProxyHosts []string          `json:"webhookProxyHosts,omitzero" file:"clears,unordered" doc:"Names that webhooks pass to the proxy unresolved."`

@@ -11,5 +11,5 @@ type ProtectionSpec struct {
 // DeletionProtected returns the refusal to delete an object. command is that of its noun, such as "cluster backup".
 func DeletionProtected(noun, command string, object Meta) *Error {
 	return Errorf(CodeDeletionProtected, "%s %s has deletion protection", noun, object.Name).With("id", object.ID).With("kind", object.Kind).
-		WithAction("if it really must go, an owner can first run 'pleiad %s unprotect %s'", command, object.Name)
+		WithAction("if it really must go, an owner can first run "+command, object.Name)
 }

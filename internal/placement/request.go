@@ -19,6 +19,8 @@ type Request struct {
 	Scarce []string
 	// Yields is set if the nodes are spares themselves, to which no other spare gives way.
 	Yields bool
+	// InAdvance is set if nobody waits for the nodes, so that they take no space from what was deleted.
+	InAdvance bool
 }
 
 // Node is a VM that needs a place. Empty requirements match any host.

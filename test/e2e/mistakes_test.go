@@ -114,6 +114,7 @@ func undoInKubernetes(t *testing.T, b *box) {
 	visit()
 
 	followAdvice(t, b, "cluster", "delete", "shop", "--delete-volumes")
+	config = b.kubeconfig(t, "shop")
 	visit()
 
 	b.run(t, 10*time.Minute, "cluster", "delete", "shop", "--delete-volumes", "--skip-last-backup")
@@ -123,8 +124,9 @@ func undoInKubernetes(t *testing.T, b *box) {
 func undoVM(t *testing.T, b *box) {
 	image := get[[]model.Image](t, b, "image", "list")[0]
 	b.run(t, 3*time.Minute, "vm", "create", "-n", "build", "-f", "tiny", "-i", image.ID, "-d", "root cluster-vm-disk boot=true, scratch cluster-vm-disk 1")
-	b.run(t, time.Minute, "disk", "create", "-n", "cache", "-f", "default-disk", "-c", "1", "-a", "vm:build")
-	host, instance := b.instanceOf(t, get[model.VM](t, b, "vm", "show", "build"))
+	vm := get[model.VM](t, b, "vm", "show", "build")
+	b.run(t, time.Minute, "disk", "create", "-n", "cache", "-f", "default-disk", "-c", "1", "-a", "vm:"+vm.ID)
+	host, instance := b.instanceOf(t, vm)
 
 	run := func(script string) string {
 		t.Helper()
@@ -147,5 +149,15 @@ func undoVM(t *testing.T, b *box) {
 	b.run(t, time.Minute, "deleted", "purge", "build", "--yes")
 	if left := b.lxc(t, host, "list", "--format", "csv", "--columns", "n"); strings.Contains(left, instance) {
 		t.Errorf("got the instances %s after the purge, want none of the VM", left)
+	}
+}
+
+// purgeDeleted lets a test check that nothing is left on the hosts.
+func purgeDeleted(t *testing.T, b *box) {
+	t.Helper()
+	for _, kept := range get[[]model.Deleted](t, b, "deleted", "list") {
+		if kept.Object != "cluster" || kept.SizeGB > 0 {
+			b.run(t, 2*time.Minute, "deleted", "purge", kept.ID, "--yes")
+		}
 	}
 }

@@ -38,6 +38,7 @@ func testMoves(t *testing.T, b *box) {
 	b.run(t, time.Minute, "vm", "detach-disk", "traveller", "-d", "luggage")
 	b.run(t, time.Minute, "vm", "delete", "traveller")
 	b.run(t, time.Minute, "disk", "delete", "luggage")
+	purgeDeleted(t, b)
 	for host := range 2 {
 		left := b.lxc(t, host, "storage", "volume", "list", "default", "type=custom", "--format", "csv") +
 			b.lxc(t, host, "image", "list", "description=temporary.*", "--format", "csv")

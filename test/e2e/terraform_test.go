@@ -50,6 +50,7 @@ func TestTerraformExample(t *testing.T) {
 	w.Env = append(w.Env, "TF_VAR_workers=2")
 	t.Log(tail([]byte(w.Apply("add 1 node (in place)", "0 added, 1 changed, 0 destroyed")), 3000))
 	w.Run(0, "destroy -auto-approve", "14 destroyed")
+	purgeDeleted(t, b)
 	if left := b.instances(t, 0); left != "" {
 		t.Errorf("got the instances %s, want none", left)
 	}

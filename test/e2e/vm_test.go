@@ -97,6 +97,7 @@ func testVMs(t *testing.T, b *box) {
 	b.run(t, time.Minute, "vm", "detach-disk", "second", "-d", "data")
 	b.run(t, time.Minute, "vm", "delete", "second")
 	b.run(t, time.Minute, "disk", "delete", "data")
+	purgeDeleted(t, b)
 	for i := range hosts {
 		if out := b.lxc(t, i, "storage", "volume", "list", "default", "type=custom", "--format", "csv"); out != "" {
 			t.Errorf("volumes left on host %d: %s", i, out)

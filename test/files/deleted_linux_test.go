@@ -23,7 +23,7 @@ func TestEachDeletionNamesItsUndo(t *testing.T) {
 	s.run(0, "deployment update --undo-days 7 --undo-limit 1TB")
 	s.run(0, "deployment show", "7 days, up to 1024 GB")
 	s.run(0, "cluster check shop", "!undo")
-	s.typing(t, "n").run(0, "disk delete data", "'pleiad deleted restore' undoes this until")
+	s.typing(t, "n").run(0, "disk delete data", "'pleiad deleted restore NAME' undoes this until")
 
 	var commands []string
 	for _, deletion := range []string{"cluster delete db --delete-volumes", "vm delete box", "disk delete data"} {

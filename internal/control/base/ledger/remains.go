@@ -172,7 +172,7 @@ func makeSpace(l *Ledger, tx *store.Tx, tenantID string, at model.Mount, more in
 // overRemains runs a placement that has failed again, with the space of all remains.
 func overRemains(l *Ledger, r placement.Request, place func(placement.Request) ([]placement.Placement, error)) []placement.Placement {
 	kept, _ := Kept(l.Store, store.Query{}) // fails only for an unknown index
-	if len(kept) == 0 || r.Yields {
+	if len(kept) == 0 || r.Yields || r.InAdvance {
 		return nil
 	}
 

@@ -38,9 +38,10 @@ func after(since int64, days int) int64 { return since + int64(days)*day.Millise
 
 func (p Policy) isOn() bool { return p.undo.Until > p.undo.Since }
 
-// ForDisk keeps a disk that can have data.
-func (p Policy) ForDisk(d *model.Disk) model.Undo {
-	if !p.isOn() || d.State != model.DiskDetached {
+// ForDisk keeps a disk that can have data, unless it has outlived its project.
+func (p Policy) ForDisk(r store.Reader, d *model.Disk) model.Undo {
+	project, err := store.Projects.Get(r, d.ProjectID)
+	if !p.isOn() || d.State != model.DiskDetached || err != nil || project.WarmFor != "" {
 		return model.Undo{}
 	}
 	return p.undo

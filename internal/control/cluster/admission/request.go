@@ -191,7 +191,7 @@ func (r *Request) sumCosts() (errs shortages) {
 
 // placement returns the placement request for the nodes.
 func (r *Request) placement() placement.Request {
-	out := placement.Request{Tenant: placement.Tenant{ID: r.project.Occupant()}, Peers: r.peers}
+	out := placement.Request{Tenant: placement.Tenant{ID: r.project.Occupant()}, Peers: r.peers, InAdvance: r.project.WarmFor != ""}
 	control := kind.Describe(r.kind).RoleIn(model.GroupControlPlane)
 	for i, n := range r.nodes {
 		node := placement.Node{

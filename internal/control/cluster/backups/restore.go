@@ -96,6 +96,7 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 		return nil, err
 	}
 
+	urgent := operation == model.OpRecover || tasks.UserOf(ctx) == ""
 	changed, planned := clusters.ConcurrentChange(cl), task.Steps
 	start := func(tx *store.Tx, now *model.Cluster) error {
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
@@ -109,7 +110,7 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 
 		r.running.StartedTime, now.Restore = c.Now(), r.running
 		r.hidden.removeAddOns(now, v.Image)
-		return c.takeOver(tx, now, task)
+		return c.takeOver(tx, now, task, urgent)
 	}
 	if !r.running.Rebuilds() {
 		return task, w.Update(ctx, func(tx *store.Tx) error {
@@ -192,7 +193,7 @@ func (c *Core) restoreTask(cl *model.Cluster, operation, firstStep string) (*mod
 }
 
 // takeOver makes a restore the cluster's task.
-func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error {
+func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task, urgent bool) error {
 	b, _, err := completed(tx, cl.ProjectID, cl.Restore.BackupID)
 	if err != nil {
 		return err
@@ -202,7 +203,7 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task) error
 		return err
 	}
 
-	gone, err := c.TakeBackVolumes(tx, cl, b)
+	gone, err := c.TakeBackVolumes(tx, cl, b, urgent)
 	if err != nil {
 		return err
 	}

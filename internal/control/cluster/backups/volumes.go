@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -27,21 +28,25 @@ func claimsOf(r store.Reader, clusterID string) (map[string]string, error) {
 	return claims, err
 }
 
-// TakeBackVolumes gives a cluster the volumes that were deleted with their claims after a backup, and warns of those that are gone.
-func (c *Core) TakeBackVolumes(tx *store.Tx, cl *model.Cluster, b *model.ClusterBackup) ([]model.Error, error) {
-	hidden, err := Secrets.Get(tx, b.ID)
+// TakeBackVolumes gives a cluster the volumes that were deleted with their claims after a backup, and warns of those that it cannot get.
+// Missing quota is an error, unless the restore is urgent.
+func (c *Core) TakeBackVolumes(tx *store.Tx, cl *model.Cluster, b *model.ClusterBackup, urgent bool) ([]model.Error, error) {
+	claims, err := c.claimsIn(tx, b)
 	if err != nil {
 		return nil, err
 	}
 
 	var gone []string
-	for _, id := range slices.Sorted(maps.Keys(hidden.Volumes)) {
+	for _, id := range slices.Sorted(maps.Keys(claims)) {
 		has, err := c.takeBack(tx, cl, b.ClusterID, id)
+		if urgent {
+			err = ignore(err, model.CodeQuotaError)
+		}
 		if err != nil {
 			return nil, err
 		}
 		if !has {
-			gone = append(gone, hidden.Volumes[id])
+			gone = append(gone, claims[id])
 		}
 	}
 	if len(gone) == 0 {
@@ -49,11 +54,33 @@ func (c *Core) TakeBackVolumes(tx *store.Tx, cl *model.Cluster, b *model.Cluster
 	}
 
 	warning := model.Errorf(model.CodeVolumesGone, "backup %s has claims whose volumes the cluster no longer has: %s", b.Name, some(gone)).
-		WithAction("if 'pleiad disk list' shows one, give it back with 'pleiad disk assign DISK --cluster CLUSTER'; otherwise delete its claim, and create it again")
+		WithAction("if 'pleiad deleted list' or 'pleiad disk list' shows one, restore it and run 'pleiad disk assign DISK --cluster %s'; "+
+			"otherwise delete its claim, and create it again", cl.Name)
 	return []model.Error{*warning}, nil
 }
 
-// takeBack reports whether a cluster has a volume in the end. ownerID is the cluster that had it.
+// claimsIn returns those of a backup by the ids of their volumes. For a backup of v0.6.0, it knows only those of kept volumes.
+func (c *Core) claimsIn(tx *store.Tx, b *model.ClusterBackup) (map[string]string, error) {
+	hidden, err := Secrets.Get(tx, b.ID)
+	if err != nil {
+		return nil, err
+	}
+	if hidden.Volumes != nil {
+		return hidden.Volumes, nil
+	}
+
+	claims := map[string]string{}
+	all, err := ledger.Kept(c.Store, store.Query{})
+	for _, kept := range all {
+		existed := kept.ID < b.ID && kept.Undo.Since > b.CreatedTime // ids grow with time
+		if d := kept.Disk; existed && d != nil && d.ClusterID == b.ClusterID && !d.IsDataDisk() {
+			claims[d.ID] = cmp.Or(d.Claim, d.Name)
+		}
+	}
+	return claims, err
+}
+
+// takeBack reports whether a cluster has a volume in the end. ownerID is the cluster that had it. An error about quota changes nothing.
 func (c *Core) takeBack(tx *store.Tx, cl *model.Cluster, ownerID, id string) (bool, error) {
 	d, err := store.Disks.Get(tx, id)
 	switch {

@@ -60,7 +60,7 @@ func (s *Service) Delete(ctx context.Context, id string, o model.ClusterDeleteOp
 
 func (s *Service) checkDeletable(tx *store.Tx, cl *model.Cluster, withVolumes bool) error {
 	if cl.DeletionProtection {
-		return model.DeletionProtected("cluster", "cluster", cl.Meta)
+		return model.DeletionProtected("cluster", "'pleiad cluster unprotect %s'", cl.Meta)
 	}
 
 	users, err := serviceUsers(tx, cl.ID)
@@ -76,7 +76,7 @@ func (s *Service) checkDeletable(tx *store.Tx, cl *model.Cluster, withVolumes bo
 	volumes, _, err := store.Disks.List(s.Store, store.Query{Index: "clusterId", Value: cl.ID})
 	for _, d := range volumes {
 		if withVolumes && d.DeletionProtection {
-			return model.DeletionProtected("volume", "disk", d.Meta)
+			return model.DeletionProtected("volume", "'pleiad disk unprotect %s'", d.Meta)
 		}
 	}
 	return err

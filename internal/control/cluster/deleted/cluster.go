@@ -180,5 +180,5 @@ func (r request) handOver(tx *store.Tx, cl *model.Cluster, from source, dataDisk
 	if err != nil {
 		return nil, err
 	}
-	return r.Backups.TakeBackVolumes(tx, cl, from.backup)
+	return r.Backups.TakeBackVolumes(tx, cl, from.backup, false)
 }

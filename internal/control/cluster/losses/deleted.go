@@ -14,11 +14,11 @@ func noteUndo(a *assessment, u model.Undo) {
 	case !u.IsSet():
 		a.note("This cannot be undone.")
 	case u.Until == u.Since:
-		a.note("'pleiad deleted restore' undoes this for as long as the project has the data disks.")
+		a.note("'pleiad deleted restore NAME' undoes this for as long as the project has the data disks.")
 	case u.DataDisksOnly:
-		a.note("You do not own the cluster, so 'pleiad deleted restore' brings it back with its data disks until %s.", timeText(u.Until))
+		a.note("You do not own the cluster, so 'pleiad deleted restore NAME' brings it back with its data disks until %s.", timeText(u.Until))
 	default:
-		a.note("'pleiad deleted restore' undoes this until %s, unless Pleiad needs the space sooner.", timeText(u.Until))
+		a.note("'pleiad deleted restore NAME' undoes this until %s, unless Pleiad needs the space sooner.", timeText(u.Until))
 	}
 }
 

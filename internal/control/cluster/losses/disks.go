@@ -99,7 +99,8 @@ func (a *assessment) host(was, now *model.Host) {
 		return
 	}
 
-	loseKept(a, model.Meta{ID: was.ID, Kind: was.Kind, Name: was.Title()}, func(r *model.Remains) bool { return r.Place().HostID == was.ID })
+	titled := model.Meta{ID: was.ID, Kind: was.Kind, Name: was.Title()}
+	loseKept(a, titled, func(r *model.Remains) bool { return r.Place().HostID == was.ID })
 	if disks := find(a, store.Disks, "hostId", was.ID, (*model.Disk).IsSetAside); len(disks) > 0 {
 		a.loseData(ofDisks(disks), "%s that clusters have set aside: %s", amount(disks, dataDisk), ofDisks(disks))
 	}

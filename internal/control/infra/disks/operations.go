@@ -63,7 +63,7 @@ func (s *Service) Delete(ctx context.Context, clusterID, id string) (*model.Task
 			return err
 		}
 
-		d.Undo = policy.ForDisk(d)
+		d.Undo = policy.ForDisk(s.Store, d)
 		undo.Offer(task, d.Undo)
 		return beginDelete(tx, s.Base, d, task)
 	})
@@ -74,7 +74,7 @@ func beginDelete(tx *store.Tx, b tasks.Base, d *model.Disk, task *model.Task) er
 	case d.Deleting:
 		return StateError(d, opDelete, "it is already being deleted")
 	case d.DeletionProtection:
-		return model.DeletionProtected("disk", "disk", d.Meta)
+		return model.DeletionProtected("disk", "'pleiad disk unprotect %s'", d.Meta)
 	case len(d.VMs) > 0:
 		return StateError(d, opDelete, "it is attached to a VM").With("vm", d.VMs[0]).WithAction("detach it first")
 	}

@@ -66,11 +66,7 @@ func Former(r store.Reader, clusterID string) ([]*model.Disk, error) {
 func Reclaim(tx *store.Tx, l *ledger.Ledger, id, projectID string) (*model.Disk, error) {
 	d, err := store.Disks.Get(tx, id)
 	if errors.Is(err, store.ErrNotFound) {
-		r, err := undo.Take(tx, id)
-		if err != nil {
-			return nil, err
-		}
-		return r.Disk, chargeAgain(tx, r.Disk, projectID)
+		return reclaimKept(tx, id, projectID)
 	}
 	if err != nil {
 		return nil, err
@@ -91,6 +87,22 @@ func Reclaim(tx *store.Tx, l *ledger.Ledger, id, projectID string) (*model.Disk,
 		return nil, err
 	}
 	return d, chargeAgain(tx, d, projectID)
+}
+
+// reclaimKept changes nothing if the quota is short.
+func reclaimKept(tx *store.Tx, id, projectID string) (*model.Disk, error) {
+	r, err := store.Remains.Get(tx, id)
+	if err != nil {
+		return nil, undo.Gone(id)
+	}
+
+	d := *r.Disk
+	if err := chargeAgain(tx, &d, projectID); err != nil {
+		return nil, err
+	}
+
+	_, err = undo.Take(tx, id)
+	return &d, err
 }
 
 // chargeAgain is like charge, but does not need the disk's flavor if it still knows its cost.

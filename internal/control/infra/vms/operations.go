@@ -163,7 +163,7 @@ func (s *Service) DeleteVM(ctx context.Context, id string) (*model.Task, error) 
 			return err
 		}
 		if v.DeletionProtection {
-			return model.DeletionProtected("VM", "vm", v.Meta)
+			return model.DeletionProtected("VM", "'pleiad vm unprotect %s'", v.Meta)
 		}
 		if err := tasks.SetProject(tx, task, v.ProjectID); err != nil {
 			return err
@@ -192,7 +192,7 @@ func (s *Service) DeleteVM(ctx context.Context, id string) (*model.Task, error) 
 			return err
 		}
 
-		v.Deleting, v.TaskID, v.Undo = true, task.ID, policy.ForVM(tx, v)
+		v.Deleting, v.TaskID, v.Undo = true, task.ID, policy.ForVM(s.Store, v)
 		undo.Offer(task, v.Undo)
 		return errors.Join(store.VMs.Put(tx, v), store.Tasks.Put(tx, task))
 	})
