@@ -206,7 +206,7 @@ func remove(tx *store.Tx, id string) error {
 		return store.IgnoreNotFound(err)
 	}
 	if b.DeletionProtection && b.State == model.StateReady {
-		return model.DeletionProtected(noun, "cluster backup", b.Meta)
+		return model.DeletionProtected(noun, "'pleiad cluster backup unprotect %s'", b.Meta)
 	}
 	if err := checkNoIncrements(tx, b); err != nil {
 		return err
