@@ -112,7 +112,7 @@ func TestVMAndDiskComeBack(t *testing.T) {
 		was := vm
 		vm, disk = w.Done(w.restore(vm, "")), w.Done(w.restore(disk, ""))
 		_, err := w.restore(was, "")
-		controltest.Refused(t, err, model.CodeDeletedNotFound)
+		_ = controltest.Refused(t, err, model.CodeDeletedNotFound)
 		v, d := getVM(w.World, vm), getDisk(w.World, disk)
 		if vm == was || v.Instance() != firstVM || d.ID == firstDisk || d.Volume != firstDisk {
 			t.Fatalf("got %+v and %+v, want new ids for what is on the host", v, d)
@@ -165,7 +165,7 @@ func TestRestoreNeedsQuotaAndItsTenant(t *testing.T) {
 
 	before := w.Dump()
 	_, err := w.restore(id, "")
-	controltest.Refused(t, err, model.CodeQuotaError)
+	_ = controltest.Refused(t, err, model.CodeQuotaError)
 	_, err = w.restore(id, foreign)
 	checkRefusal(t, err, "is not in the tenant of acme/web")
 	controltest.Same(t, before, w.Dump())
@@ -187,7 +187,7 @@ func TestWhatIsKeptGivesWay(t *testing.T) {
 	w.deletedDisk(w.Project, "newer", 20)
 
 	_, err := w.s.Disks.CreateDisk(ctx, w.Project, diskSpec("huge", 101))
-	controltest.Refused(t, err, model.CodeNotEnoughDatastore)
+	_ = controltest.Refused(t, err, model.CodeNotEnoughDatastore)
 	awaitKept(w.World, "theirs", "older", "newer")
 
 	id := w.Done(w.s.Disks.CreateDisk(ctx, w.Project, diskSpec("large", 45)))
@@ -439,7 +439,7 @@ func TestRestoreOfVolumesNeedsQuota(t *testing.T) {
 
 	op := model.ClusterRestoreOperation{BackupID: backup}
 	_, err = w.s.Backups.RestoreCluster(tasks.RequestedBy(ctx, "ada"), id, op)
-	controltest.Refused(t, err, model.CodeQuotaError)
+	_ = controltest.Refused(t, err, model.CodeQuotaError)
 
 	task := w.Finished(w.s.Backups.RestoreCluster(ctx, id, op)) // as Pleiad does for a lost control plane
 	if got := fmt.Sprint(task.Steps[0].Warnings); task.State != model.TaskCompleted || !strings.Contains(got, "demo/shop/orders") {

@@ -52,8 +52,9 @@ export default function Losses(props: Props) {
   const element = useRef<HTMLDivElement>(null);
   const [previews, setPreviews] = useState<Preview[]>([]);
   const [edits, setEdits] = useState(0);
-  const state = useRef({ props, shown: "", settled: false, submitted: false }).current;
+  const state = useRef({ props, previews, shown: "", settled: false, submitted: false }).current;
   state.props = props;
+  state.previews = previews;
 
   useLayoutEffect(() => {
     const form = element.current?.closest("form");
@@ -74,21 +75,21 @@ export default function Losses(props: Props) {
       form?.removeEventListener("input", onInput);
       form?.removeEventListener("submit", onSubmit, true);
     };
-  }, []);
+  }, [state]);
 
   useEffect(() => {
     let current = true;
     async function load(form: HTMLFormElement) {
       const requests = await Promise.all(state.props.of.map((change) => requestOf(change, valuesOf(form))));
       const wanted = JSON.stringify(requests);
-      let found = previews;
+      let found = state.previews;
       if (wanted !== state.shown) {
         found = [];
         for (const request of requests) if (request && current) found.push(await previewOf(request));
       }
       if (!current) return;
 
-      const isNews = found !== previews && found.some(losesData);
+      const isNews = found !== state.previews && found.some(losesData);
       state.shown = wanted;
       state.settled = true;
       setPreviews(found);
@@ -102,7 +103,7 @@ export default function Losses(props: Props) {
       current = false;
       clearTimeout(timer);
     };
-  }, [edits]);
+  }, [edits, state]);
 
   return (
     <div class="stack" ref={element} role="status" hidden={!previews.some(saysSomething)}>
