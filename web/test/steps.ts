@@ -136,7 +136,7 @@ export async function tour(page: Page, stop: (name: string) => Promise<unknown>)
   for (const section of await menu(page).locator("a:not([target])").allInnerTexts()) {
     await link(menu(page), section).click();
     await stopAtTabs(section);
-    if (["Overview", "Users", "Settings", "Account"].includes(section)) continue;
+    if (["Overview", "Users", "Settings", "Account", "Recently deleted"].includes(section)) continue;
     await link(menu(page), section).click();
     await page.locator("td a, h3 a").first().click();
     await stopAtTabs(`${section} detail`);

@@ -13,6 +13,7 @@ import { deletedTexts as text } from "../texts/deleted";
 import { Actions, type Action } from "../ui/Actions";
 import { FormDialog, openDialog } from "../ui/Dialog";
 import { Select, type Values } from "../ui/Form";
+import { Notice } from "../ui/Notice";
 import { Empty, Loading, Page } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
 import { useAsync } from "../ui/useAsync";
@@ -34,8 +35,10 @@ const columns: Column<Deleted>[] = [
 ];
 
 export default function DeletedList() {
+  const isOff = useAsync(() => answer(api.GET("/v1/info")), []).value?.undoDays === 0;
   return (
     <Page title={t.deleted} summary={text.summary}>
+      {isOff && <Notice tone="warn" title={text.off} />}
       <FilterTable
         label={t.deleted}
         rows={sortBy(deleted.all, (kept) => -kept.deletedTime)}

@@ -5,6 +5,7 @@ import { count } from "./words";
 export const deletedTexts = {
   summary: "Clusters, VMs and disks that you can get back. They take no quota.",
   empty: "Nothing to restore",
+  off: "Undo is off, so most deletions are final. An operator can turn it on in the settings.",
   when: "Deleted",
   by: "By",
   until: "Kept until",
