@@ -31,7 +31,12 @@ const columns: Column<Deleted>[] = [
     value: (kept) => kept.keptUntil,
     cell: (kept) => (kept.keptUntil > Date.now() ? dateTime(kept.keptUntil) : text.whileDisks),
   },
-  { title: t.actions, value: () => "", cell: (kept) => <Actions actions={actionsOf(kept)} /> },
+  {
+    title: t.actions,
+    layout: "wide",
+    value: () => "",
+    cell: (kept) => <Actions actions={actionsOf(kept)} />,
+  },
 ];
 
 export default function DeletedList() {
