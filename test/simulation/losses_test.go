@@ -24,7 +24,10 @@ func checkLosses(w *world) {
 		return
 	case cl.State == model.ClusterPendingDelete && cl.DeletionProtection:
 		fail(ruleLoss, "a protected cluster is being deleted")
-	case cl.State == model.ClusterPendingDelete || w.harmed || w.delayed:
+	case cl.State == model.ClusterPendingDelete:
+		checkPrimaryGoesLast(w, cl)
+		return
+	case w.harmed || w.delayed:
 		return
 	}
 
@@ -33,6 +36,15 @@ func checkLosses(w *world) {
 		if isGoing && !slices.Contains(w.announced, n.vm.ID) && !joinedDuringATask(w, n) {
 			fail(ruleLoss, "%s is deleted, although no preview has named it", n.name())
 		}
+	}
+}
+
+// checkPrimaryGoesLast looks for a server that could take over after the disk with the newest data has been chosen.
+func checkPrimaryGoesLast(w *world, cl *model.Cluster) {
+	hasNewest := func(n *node) bool { return slices.Contains(cl.Undo.Newest, n.volume()) }
+	isGoing := slices.ContainsFunc(w.existing(), func(n *node) bool { return hasNewest(n) && n.vm.Deleting && n.wanted })
+	if isGoing && slices.ContainsFunc(w.existing(), func(n *node) bool { return !hasNewest(n) }) {
+		fail(ruleLoss, "the node with the newest data is deleted before another")
 	}
 }
 
