@@ -64,7 +64,7 @@ func checkLastBackup(w *world, a accepted) {
 	isSaved := slices.ContainsFunc(all, func(b *model.ClusterBackup) bool {
 		return b.Precedes != "" && b.State == model.StateReady && w.saved[b.ID].includes(a.acknowledged)
 	})
-	if a.wasSettled && !w.harmed && !w.delayed && !isSaved {
+	if hasBackups := w.profile.clusterType != "SWARM"; hasBackups && a.wasSettled && !w.harmed && !w.delayed && !isSaved {
 		fail(ruleLoss, "no last backup has the writes from before %q", a.line)
 	}
 }
