@@ -75,3 +75,13 @@ func TestQuestionCountsWhatGoesWithAnImage(t *testing.T) {
 	s.run(0, "deployment disable-cluster-type --type KUBERNETES --yes")
 	s.typing(t, "n").run(0, "image delete "+image, "1 of the recently deleted VMs and disks")
 }
+
+func TestRestoreUnderAnotherName(t *testing.T) {
+	s := newDataSite(t)
+	restore := s.undo("cluster delete db")
+	s.apply()
+
+	s.run(1, restore, "NameTaken", "--name")
+	s.run(0, restore+" --name db-old", "3 data disks")
+	s.run(0, "disk list", "db-old/db-old-server-0", "db/db-server-0")
+}

@@ -58,10 +58,19 @@ func (s *Service) Restore(ctx context.Context, id string, spec model.DeletedRest
 		return nil, err
 	}
 
+	task, err := r.restore(ctx)
+	if errors.Is(err, model.ErrorOf(model.CodeNameTaken)) {
+		return nil, model.Errorf(model.CodeNameTaken, "project %s has another %s named %s", r.project.Name, listed.Object, r.name).
+			WithAction("restore it under another name with --name")
+	}
+	return task, err
+}
+
+func (r request) restore(ctx context.Context) (*model.Task, error) {
 	switch {
-	case kept.Cluster != nil:
+	case r.kept.Cluster != nil:
 		return r.restoreCluster(ctx)
-	case kept.VM != nil:
+	case r.kept.VM != nil:
 		return r.atOnce(ctx, r.restoreVM)
 	}
 	return r.atOnce(ctx, r.restoreDisk)
