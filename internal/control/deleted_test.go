@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
@@ -185,6 +186,15 @@ func TestWhatIsKeptGivesWay(t *testing.T) {
 	w.deletedDisk(w.newProject("rival"), "theirs", 20)
 	w.deletedDisk(w.Project, "older", 20)
 	w.deletedDisk(w.Project, "newer", 20)
+
+	w.SetHook(func(_ context.Context, c sim.Call, _ sim.Moment) error {
+		if c.Op == "CreateDisk" || c.Op == "GrowDisk" {
+			if ledger.AwaitsPurge(w.Store, w.Hosts[0], "") {
+				t.Errorf("got %s before the host has removed what gives way", c.Op)
+			}
+		}
+		return nil
+	})
 
 	_, err := w.s.Disks.CreateDisk(ctx, w.Project, diskSpec("huge", 101))
 	_ = controltest.Refused(t, err, model.CodeNotEnoughDatastore)

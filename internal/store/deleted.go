@@ -1,6 +1,10 @@
 package store
 
-import "github.com/pleiad/pleiad/internal/model"
+import (
+	"strconv"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
 
 // Deleted is what users see of the deletions that can be undone.
 var Deleted = NewCollection("deleted", Schema[model.Deleted]{
@@ -18,6 +22,9 @@ var Remains = NewCollection("remains", Schema[model.Remains]{
 		"tenantId": func(r *model.Remains) []string { return []string{r.TenantID} },
 		"hostId":   func(r *model.Remains) []string { return []string{r.Place().HostID} },
 		"partOf":   func(r *model.Remains) []string { return []string{r.Undo.PartOf} },
-		"onHost":   func(r *model.Remains) []string { return append(dataDisks(r.VM), r.Place().Volume) },
+		"gaveWay": func(r *model.Remains) []string {
+			return []string{strconv.FormatBool(r.Purged == model.PurgedForSpace || r.Purged == model.PurgedForAddress)}
+		},
+		"onHost": func(r *model.Remains) []string { return append(dataDisks(r.VM), r.Place().Volume) },
 	},
 })

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
@@ -132,6 +133,18 @@ func purgeOn(tx *store.Tx, cache store.Reader, tenantID string, at model.Mount) 
 		return slices.Contains(mounts, model.Mount{HostID: r.Place().HostID, Name: r.Place().Datastore})
 	})
 	return purged != nil, err
+}
+
+// RoomInterval is how often a new VM or disk looks whether what has given way to it is gone.
+const RoomInterval = 200 * time.Millisecond
+
+// AwaitsPurge reports whether a host, or a datastore of it, still has remains whose space or address has been given away.
+func AwaitsPurge(r store.Reader, hostID, datastore string) bool {
+	leaving, _, _ := store.Remains.List(r, store.Query{Index: "gaveWay", Value: "true"}) // fails only for an unknown index
+	return slices.ContainsFunc(leaving, func(kept *model.Remains) bool {
+		at, shared := kept.Place(), SharedDatastore(r, hostID, datastore)
+		return at.HostID == hostID || shared != nil && slices.Contains(shared.Mounts, model.Mount{HostID: at.HostID, Name: at.Datastore})
+	})
 }
 
 // freeSpace returns the unreserved bytes of a datastore. u is the host's ledger, and need not be stored yet.

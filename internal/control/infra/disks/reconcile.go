@@ -73,6 +73,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	switch {
 	case d.Deleting:
 		err = r.delete(ctx, w, d)
+	case (d.State == model.DiskCreating || d.GrowingFromGB > 0) && ledger.AwaitsPurge(r.Store, d.HostID, d.Datastore):
+		return ledger.RoomInterval, nil
 	case d.State == model.DiskCreating:
 		err = r.create(ctx, w, d)
 	case d.GrowingFromGB > 0:

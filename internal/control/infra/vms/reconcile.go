@@ -113,7 +113,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		}
 		err = errors.Join(err, r.setCondition(ctx, w, v.ID, hosts.ConditionDeleted, cause))
 	case v.State == model.VMCreating && AwaitsRoom(r.Store, v):
-		return roomInterval, nil
+		return ledger.RoomInterval, nil
 	case v.State == model.VMCreating:
 		err = r.create(ctx, w, v)
 	case v.PowerOff && v.State == model.VMStarted:

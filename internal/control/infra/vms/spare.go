@@ -4,21 +4,19 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// roomInterval is how often a new VM looks whether the spares that have given way to it are gone.
-const roomInterval = 200 * time.Millisecond
-
-// AwaitsRoom reports whether a VM's host still has a spare whose capacity has been given away.
+// AwaitsRoom reports whether a VM's host still has a spare, or something deleted, whose capacity has been given away.
 func AwaitsRoom(r store.Reader, v *model.VM) bool {
 	here, _, _ := store.VMs.List(r, store.Query{Index: "hostId", Value: v.HostID}) // fails only for an unknown index
-	return !v.WasSpare && slices.ContainsFunc(here, func(o *model.VM) bool { return o.GaveWay })
+	hasSpare := slices.ContainsFunc(here, func(o *model.VM) bool { return o.GaveWay })
+	return !v.WasSpare && (hasSpare || ledger.AwaitsPurge(r, v.HostID, v.Datastore))
 }
 
 // adopt does on the host what a node still needs that has been running as a spare.
