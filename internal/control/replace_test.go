@@ -126,6 +126,12 @@ func TestSilentNodeStays(t *testing.T) {
 	w.SetUp(s, controltest.Memory(10), "h1", "h2")
 	id := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2)))
 	silent := listNodes(w, id)[2]
+	w.SetHook(func(_ context.Context, c sim.Call, _ sim.Moment) error { // a sweep would start the node again
+		if c.Op == "StartVM" && c.ID == silent.ID {
+			return errors.New("it does not start")
+		}
+		return nil
+	})
 	w.Fleet.Host(silent.Host).PowerOff(silent.ID)
 	<-w.Nodes.Ended(silent.ID)
 	for range 3 {

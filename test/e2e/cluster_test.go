@@ -317,6 +317,7 @@ func checkNothingUsed(t *testing.T, b *box) {
 // checkNothingLeft is like checkNothingUsed, and also checks that the LXD hosts are empty.
 func checkNothingLeft(t *testing.T, b *box) {
 	t.Helper()
+	purgeDeleted(t, b)
 	checkNothingUsed(t, b)
 	for i := range 2 {
 		if left := b.instances(t, i); left != "" {
