@@ -256,7 +256,7 @@ func testVSphereCleanup(t *testing.T, l lab) {
 	l.run(t, 5*time.Minute, "cluster", "delete", "demo")
 	l.run(t, time.Minute, "deployment", "disable-cluster-type", "-k", "KUBERNETES")
 	l.run(t, 3*time.Minute, "image", "delete", "kubernetes") // the deleted VMs go with it
-	l.run(t, time.Minute, "deleted", "purge", "data", "--yes")
+	purgeDeleted(t, l.box)
 	checkNothingUsed(t, l.box)
 	eventually(t, "vSphere and LXD are as before", 2*time.Minute, func() (bool, string) {
 		left, err := l.Leftovers(t.Context())

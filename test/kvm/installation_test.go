@@ -102,6 +102,7 @@ func (in *installation) shell(t *testing.T, script string, args ...string) strin
 // checkEmpty expects the host to have nothing but the image.
 func (in *installation) checkEmpty(t *testing.T) {
 	t.Helper()
+	in.shell(t, `for id in $(pleiad deleted list | cut -f 1); do pleiad deleted purge "$id" --yes; done`)
 	left := in.host.Shell(t, `virsh list --all --name
 		find /var/lib/libvirt/images /var/log/libvirt/qemu/pleiad -type f ! -name 'pleiad-image-*'`)
 	if left != "" {
