@@ -58,7 +58,7 @@ func (p Policy) ForVM(r store.Reader, v *model.VM) model.Undo {
 }
 
 // ForCluster keeps a cluster that has served. While undo is off, it still keeps one that leaves data disks to its project,
-// and one whose data disks somebody deletes who does not own it.
+// or that a non-owner deletes with its data disks. A repeated request never takes back what the first has promised.
 func (p Policy) ForCluster(cl *model.Cluster, o model.ClusterDeleteOptions, hasDataDisks bool) model.Undo {
 	u := p.undo
 	u.Newest = cl.Undo.Newest // of an earlier request
@@ -66,14 +66,14 @@ func (p Policy) ForCluster(cl *model.Cluster, o model.ClusterDeleteOptions, hasD
 	hasState := cl.Endpoint != "" || cl.Restore != nil || hasDataDisks
 	switch {
 	case !u.IsSet() || cl.Warm || !hasState:
-		return model.Undo{}
+		return cl.Undo
 	case p.isOn(), hasDataDisks && !o.Volumes:
 		return u
 	case hasDataDisks && o.ByOthers:
 		u.Until, u.DataDisksOnly = after(u.Since, model.DefaultUndoDays), true
 		return u
 	}
-	return model.Undo{}
+	return cl.Undo
 }
 
 // HasBasis reports whether all exists that the remains of a VM or a disk depend on. They keep none of it from being deleted.
