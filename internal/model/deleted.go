@@ -13,7 +13,7 @@ const OptionUndo = "undo"
 // Codes for what was recently deleted.
 const (
 	CodeDeletedNotFound Code = "DeletedNotFound"
-	// CodeRestoredInPart warns that a restored object lacks something that it had.
+	// CodeRestoredInPart warns that a restore could not bring everything back.
 	CodeRestoredInPart Code = "RestoredInPart"
 )
 
