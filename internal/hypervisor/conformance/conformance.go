@@ -126,6 +126,7 @@ func Run(t *testing.T, newFixture func(t *testing.T) Fixture) {
 		{"large user data reaches the VM", largeUserData},
 		{"a VM can be exported as an image", imageOfVM},
 		{"a copy of a VM has its disks, and outlives it", vmCopied},
+		{"a VM and its persistent disk come back from their backup", vmArchived},
 		{"a resized VM keeps its disks", resize},
 		{"a running VM is measured", measured},
 		{"the console carries input and output", console},

@@ -16,3 +16,9 @@ func OnlyDetached(who, verb string) error {
 	return model.Errorf(model.CodeUnsupported, "%s cannot %s a disk while it is attached", who, verb).
 		WithAction("detach the disk, or stop the pods that use it")
 }
+
+// OnlyStopped returns the error of a host that cannot back up a running VM.
+func OnlyStopped(who string) error {
+	return model.Errorf(model.CodeUnsupported, "%s cannot back up the disks of a VM while it runs", who).
+		WithAction("stop it with 'pleiad vm stop VM', and try again")
+}

@@ -54,21 +54,24 @@ func copyDisk(r *request, id string, p pool, name volumeName) error {
 		if err != nil {
 			return err
 		}
-		if err = backUp(r, dom, id, frozen); err == nil {
+		if err = backUp(r, dom, map[string]volume{dom.disk(live, id).Target.Dev: frozen}); err == nil {
 			err = copyOf(frozen)
 		}
 		return cmp.Or(err, r.deleteVolume(frozen.StorageVol))
 	})
 }
 
-// backUp writes the current content of a disk to a volume, while the VM keeps using the disk.
-func backUp(r *request, dom *domain, id string, to volume) error {
-	disk := libvirtxml.DomainBackupPushDisk{
-		Name: dom.disk(live, id).Target.Dev, Backup: "yes",
-		Driver: &libvirtxml.DomainBackupDiskDriver{Type: formatQCOW2},
-		Target: &libvirtxml.DomainDiskSource{File: &libvirtxml.DomainDiskSourceFile{File: to.Key}},
+// backUp writes what some devices contain at one instant to volumes, while the VM keeps using them.
+func backUp(r *request, dom *domain, to map[string]volume) error {
+	push := &libvirtxml.DomainBackupPush{Disks: &libvirtxml.DomainBackupPushDisks{}}
+	for device, v := range to {
+		push.Disks.Disks = append(push.Disks.Disks, libvirtxml.DomainBackupPushDisk{
+			Name: device, Backup: "yes",
+			Driver: &libvirtxml.DomainBackupDiskDriver{Type: formatQCOW2},
+			Target: &libvirtxml.DomainDiskSource{File: &libvirtxml.DomainDiskSourceFile{File: v.Key}},
+		})
 	}
-	push := &libvirtxml.DomainBackupPush{Disks: &libvirtxml.DomainBackupPushDisks{Disks: []libvirtxml.DomainBackupPushDisk{disk}}}
+
 	if err := r.DomainBackupBegin(dom.ref, toXML(&libvirtxml.DomainBackup{Push: push}), nil, rpc.DomainBackupBeginReuseExternal); err != nil {
 		return err
 	}
@@ -77,7 +80,7 @@ func backUp(r *request, dom *domain, id string, to volume) error {
 	}
 	outcome, _, err := r.DomainGetJobStats(dom.ref, rpc.DomainJobStatsCompleted)
 	if err == nil && rpc.DomainJobType(outcome) != rpc.DomainJobCompleted {
-		return r.errorf("could not copy disk %s of VM %s", id, dom.id()).WithAction("check the host's storage")
+		return r.errorf("could not copy the disks of VM %s", dom.id()).WithAction("check the host's storage")
 	}
 	return err
 }

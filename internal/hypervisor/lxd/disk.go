@@ -1,6 +1,7 @@
 package lxd
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -208,11 +209,15 @@ func (d *Driver) AttachDisk(ctx context.Context, vmID string, at hypervisor.Disk
 				WithAction("attach it to a VM with the same isolation as the host on which the disk was created")
 		}
 		name, want := diskDevice(inst.Type, pool, at)
-		return updateInstance(ctx, d.api, vmID, func(put *lxdapi.InstancePut) bool {
+		err = updateInstance(ctx, d.api, vmID, func(put *lxdapi.InstancePut) bool {
 			before := put.Devices[name]
 			put.Devices[name] = want
 			return !maps.Equal(before, want)
 		})
+		if err != nil || vol.Config[keyMode] == "" {
+			return err
+		}
+		return restoreModes(ctx, d.api, vmID)
 	})
 }
 
@@ -299,15 +304,24 @@ func (d *Driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 		if err != nil {
 			return err
 		}
-		name := volumeName(spec.ID)
+
+		name, export := volumeName(spec.ID), bufio.NewReaderSize(driverkit.Source(r), headSize)
+		mode, err := lostMode(export)
+		if err != nil {
+			return err
+		}
+
 		_, err = d.api.Upload(ctx, lxdapi.Path("storage-pools", pool.Name, "volumes", volumeType),
-			http.Header{"X-LXD-name": {name}, "X-Incus-name": {name}}, driverkit.Source(r))
+			http.Header{"X-LXD-name": {name}, "X-Incus-name": {name}}, export)
 		if err != nil {
 			return err
 		}
 		return lxdapi.Update(ctx, d.api, volumePath(pool.Name, name), func(put *lxdapi.VolumePut) bool {
 			put.Description = spec.Name
 			maps.Copy(put.Config, volumeConfig(spec, d.settings.instanceType(), pool))
+			if mode != "" {
+				put.Config[keyMode] = mode
+			}
 			return true
 		})
 	})

@@ -153,7 +153,7 @@ func (d *Driver) ExportVM(ctx context.Context, id string, w io.Writer) error {
 
 // exportVM takes the compression of a container's image.
 func exportVM(ctx context.Context, d *Driver, id, compression string, w io.Writer) error {
-	return d.call(ctx, "export VM "+id, moveTimeout, func(ctx context.Context) (err error) {
+	return d.call(ctx, "export VM "+id, moveTimeout, func(ctx context.Context) error {
 		inst, err := ours(ctx, d.api, id)
 		if err != nil {
 			return err
@@ -161,26 +161,35 @@ func exportVM(ctx context.Context, d *Driver, id, compression string, w io.Write
 		if err := deleteExports(ctx, d.api, id); err != nil { // left by an interrupted call
 			return err
 		}
-		download := copyFile
-		if inst.Type == typeMachine {
-			compression, download = "none", copyDisk
-		}
-		result, err := d.api.Do(ctx, http.MethodPost, lxdapi.Path("images"), map[string]any{
-			"source":                map[string]string{"type": "instance", "name": inst.Name},
-			"compression_algorithm": compression,
-			"properties":            map[string]string{propertyExport: id},
-		})
-		if err != nil {
-			return err
-		}
-		defer func() {
-			cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout)
-			defer cancel()
-			err = errors.Join(err, deleteExports(cleanup, d.api, id))
-		}()
-		fingerprint, _ := result["fingerprint"].(string)
-		return download(ctx, d.api, lxdapi.Path("images", fingerprint, "export"), w)
+		return exportImage(ctx, d.api, inst, map[string]string{"type": "instance", "name": inst.Name}, compression, w)
 	})
+}
+
+// exportImage publishes an instance or its snapshot as a temporary image, and downloads that.
+func exportImage(
+	ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance, source map[string]string, compression string, w io.Writer,
+) (err error) {
+	id, download := inst.Config[keyID], copyFile
+	if inst.Type == typeMachine {
+		compression, download = "none", copyDisk
+	}
+
+	result, err := c.Do(ctx, http.MethodPost, lxdapi.Path("images"), map[string]any{
+		"source":                source,
+		"compression_algorithm": compression,
+		"properties":            map[string]string{propertyExport: id},
+	})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout)
+		defer cancel()
+		err = errors.Join(err, deleteExports(cleanup, c, id))
+	}()
+
+	fingerprint, _ := result["fingerprint"].(string)
+	return download(ctx, c, lxdapi.Path("images", fingerprint, "export"), w)
 }
 
 func copyFile(ctx context.Context, c *lxdapi.Client, path string, w io.Writer) error {

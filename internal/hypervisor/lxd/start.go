@@ -26,6 +26,10 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 			}
 			return start(ctx, d.api, inst)
 		})
+		if err == nil {
+			return restoreModes(ctx, d.api, id)
+		}
+
 		_, explained := errors.AsType[*model.Error](err)
 		if explained || !isAnswer(err) || errors.Is(err, hypervisor.ErrNotFound) {
 			return err

@@ -155,7 +155,7 @@ func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 		return model.CapabilityDiskMoves.Refusal("host " + d.host.Name)
 	}
 	var e exported
-	if err := json.NewDecoder(r).Decode(&e); err != nil {
+	if err := e.read(r); err != nil {
 		return fmt.Errorf("read the exported disk: %w", err)
 	}
 	if err := d.CreateDisk(ctx, spec); err != nil {

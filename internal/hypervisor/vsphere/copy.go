@@ -2,9 +2,10 @@ package vsphere
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/http"
+	"strconv"
+	"strings"
 
 	"github.com/vmware/govmomi/object"
 	"github.com/vmware/govmomi/vim25/types"
@@ -30,8 +31,12 @@ func (*Connector) CopyVM(ctx context.Context, from, to hypervisor.Instance) erro
 			return err
 		}
 		return source.transfer(ctx, lease, func(_ reference, disks []endpoint) error {
-			c := copying{creation: &creation{host: target.host, spec: to.Spec}, original: v, exported: disks}
-			return target.change(ctx, "receive VM", to.Spec.ID, copyTimeout, c.run)
+			if len(disks) != len(disksOf(v.devices())) {
+				return errDiskCount
+			}
+
+			write := func(i int, w io.Writer) error { return disks[i].download(ctx, w) }
+			return target.LoadVM(ctx, to.Spec, hypervisor.SavedVM{Notes: notesOf(v, disksOf(v.devices())), Write: write})
 		})
 	})
 }
@@ -61,8 +66,7 @@ func checkCopyable(v *instance) error {
 // copying is the creation of a VM from the exported disks of another.
 type copying struct {
 	*creation
-	original *instance
-	exported []endpoint
+	saved hypervisor.SavedVM
 }
 
 func (c copying) run(ctx context.Context) error {
@@ -97,22 +101,26 @@ func (c copying) run(ctx context.Context) error {
 // likeOriginal describes a VM that boots like the original, and has empty disks of the same sizes.
 func (c copying) likeOriginal(m mark) (types.VirtualMachineConfigSpec, error) {
 	var sizes []int64
-	for _, disk := range disksOf(c.original.devices()) {
-		sizes = append(sizes, disk.CapacityInKB<<10)
+	for text := range strings.FieldsSeq(c.saved.Notes[noteSizes]) {
+		size, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			return types.VirtualMachineConfigSpec{}, err
+		}
+		sizes = append(sizes, size)
 	}
+
 	config, err := c.emptyVM(m, c.datastore, sizes...)
-	config.Firmware = c.original.state.Config.Firmware
+	config.Firmware = c.saved.Notes[noteFirmware]
 	return config, err
 }
 
 func (c copying) fill(ctx context.Context, disks []endpoint) error {
-	if len(disks) != len(c.exported) {
-		return fmt.Errorf("the export has %d disks, and the import %d", len(c.exported), len(disks))
+	if len(disks) != len(strings.Fields(c.saved.Notes[noteSizes])) {
+		return errDiskCount
 	}
+
 	for i, disk := range disks {
-		err := hypervisor.Pipe(func(w io.Writer) error { return c.exported[i].download(ctx, w) },
-			func(r io.Reader) error { return disk.upload(ctx, http.MethodPost, streamVMDK, r, 0) })
-		if err != nil {
+		if err := c.saved.Read(i, func(r io.Reader) error { return disk.upload(ctx, http.MethodPost, streamVMDK, r, 0) }); err != nil {
 			return err
 		}
 	}
