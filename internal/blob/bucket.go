@@ -65,6 +65,12 @@ func (b *Bucket) Put(ctx context.Context, key string, r io.Reader) error {
 	return err
 }
 
+// PutSized implements Store.
+func (b *Bucket) PutSized(ctx context.Context, key string, size int64, r io.Reader) error {
+	_, err := b.s3.PutObject(ctx, b.name, b.object(key), r, size, "", "", minio.PutObjectOptions{DisableContentSha256: true})
+	return err
+}
+
 // Open implements Store.
 func (b *Bucket) Open(ctx context.Context, key string) (io.ReadSeekCloser, error) {
 	file, err := b.s3.Client.GetObject(ctx, b.name, b.object(key), minio.GetObjectOptions{})
@@ -90,10 +96,15 @@ func (b *Bucket) List(ctx context.Context, folder string) ([]Entry, error) {
 			return nil, o.Err
 		}
 		if name := strings.TrimPrefix(o.Key, prefix); name != "" { // some servers list the folder itself
-			all = append(all, Entry{name, o.LastModified})
+			all = append(all, Entry{name, o.LastModified, o.Size})
 		}
 	}
 	return all, ctx.Err()
+}
+
+// Walk implements Store.
+func (b *Bucket) Walk(ctx context.Context, folder string) ([]Entry, error) {
+	return b.List(ctx, folder)
 }
 
 // Delete implements Store.

@@ -33,6 +33,11 @@ func (d Dir) Put(_ context.Context, key string, r io.Reader) error {
 	return d.PutAt(key, r, time.Time{})
 }
 
+// PutSized implements Store.
+func (d Dir) PutSized(ctx context.Context, key string, _ int64, r io.Reader) error {
+	return d.Put(ctx, key, r)
+}
+
 // PutAt is like Put, and sets the time that List reports.
 func (d Dir) PutAt(key string, r io.Reader, stored time.Time) error {
 	path := d.Path(key)
@@ -89,10 +94,26 @@ func (d Dir) List(_ context.Context, folder string) ([]Entry, error) {
 	var all []Entry
 	for _, e := range found {
 		if info, err := e.Info(); err == nil { // otherwise it was deleted meanwhile
-			all = append(all, Entry{e.Name(), info.ModTime()})
+			all = append(all, Entry{e.Name(), info.ModTime(), info.Size()})
 		}
 	}
 	return all, ignoreMissing(err)
+}
+
+// Walk implements Store. It includes unfinished files too.
+func (d Dir) Walk(_ context.Context, folder string) ([]Entry, error) {
+	var all []Entry
+	err := fs.WalkDir(os.DirFS(d.Path(folder)), ".", func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return ignoreMissing(err)
+		}
+
+		if info, err := e.Info(); err == nil { // otherwise it was deleted meanwhile
+			all = append(all, Entry{name, info.ModTime(), info.Size()})
+		}
+		return nil
+	})
+	return all, err
 }
 
 // Delete implements Store.

@@ -86,6 +86,9 @@ func Start(t testing.TB) *Server {
 // RefuseParts makes all later uploads in parts fail at their end.
 func (s *Server) RefuseParts() { s.front.refusesParts.Store(true) }
 
+// Break makes it refuse all later requests.
+func (s *Server) Break() { s.front.broken.Store(true) }
+
 func (s *Server) try(ctx context.Context) error {
 	_ = s.client.MakeBucket(ctx, bucket, minio.MakeBucketOptions{}) // it may exist
 	if _, err := s.client.PutObject(ctx, bucket, "ready", bytes.NewReader(make([]byte, 1<<20)), 1<<20, minio.PutObjectOptions{}); err != nil {

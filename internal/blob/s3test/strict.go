@@ -19,6 +19,7 @@ type strict struct {
 	proxy *httputil.ReverseProxy
 	// refusesParts makes it refuse all uploads in parts.
 	refusesParts atomic.Bool
+	broken       atomic.Bool
 
 	mu sync.Mutex
 	// sizes has those of the parts by upload id and part number.
@@ -34,6 +35,9 @@ func newStrict(address string) *strict {
 func (s *strict) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	upload := r.URL.Query().Get("uploadId")
 	switch {
+	case s.broken.Load():
+		w.WriteHeader(http.StatusForbidden)
+		return
 	case upload == "":
 	case r.Method == http.MethodPut:
 		s.notePart(upload, r)
