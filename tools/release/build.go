@@ -46,7 +46,10 @@ func (f file) mode() os.FileMode {
 const ownPlatform = runtime.GOOS + "/" + runtime.GOARCH
 
 func (r *release) build(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{r.compile, r.identify, r.compileForNodes, r.document, r.listDependencies, r.packClients, r.packServers, r.packMachines, r.packProviders} {
+	for _, step := range []func(context.Context) error{
+		r.compile, r.identify, r.compileForNodes, r.compileRestic, r.document, r.listDependencies,
+		r.packClients, r.packServers, r.packMachines, r.packProviders,
+	} {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -61,11 +61,11 @@ func goDependencies(ctx context.Context, dir string, programs []string) ([]cdx.C
 			return nil, nil, err
 		}
 		goVersion = strings.TrimPrefix(info.GoVersion, "go")
-		for _, m := range info.Deps {
+		for _, m := range append(info.Deps, &info.Main) {
 			modules[m.Path] = m.Version
 		}
 	}
-	delete(modules, module)
+	maps.DeleteFunc(modules, func(path, _ string) bool { return path == module || strings.HasPrefix(path, module+"/") })
 	paths := slices.Sorted(maps.Keys(modules))
 	components := []cdx.Component{library("golang", "stdlib", goVersion)}
 	for _, path := range paths {

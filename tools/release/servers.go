@@ -40,7 +40,7 @@ func (r *release) packServers(ctx context.Context) error {
 		for _, program := range r.nodePrograms[platform] {
 			contents = append(contents, file{program, "lib/pleiad/" + filepath.Base(program), true})
 		}
-		contents = append(contents, shared...)
+		contents = slices.Concat(contents, r.resticFiles(arch), shared)
 		for _, format := range r.formats {
 			pack := r.serverPackage
 			if format == "tar" {
