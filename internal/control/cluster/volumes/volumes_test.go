@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
@@ -255,4 +256,22 @@ func TestClusterDeletion(t *testing.T) {
 		t.Errorf("got %d disks, %v; want only the user's own copy", len(left), err)
 	}
 	l.AuditHosts()
+}
+
+func TestVolumeOnASilentHostDoesNotOccupyANode(t *testing.T) {
+	l := newLab(t)
+	id, home := l.attached(0), l.workers[0].HostID
+	l.check(l.detach(id, 0))
+
+	host, err := store.Hosts.Get(l.Store, home)
+	l.check(err)
+	l.Fleet.Host(host.Address).SetDown(true)
+	l.Done(l.s.Hosts.SyncHosts(l.ctx))
+	controltest.Await(l.World, store.Hosts, "the host to be missed", func() bool {
+		h, _ := store.Hosts.Get(l.Store, home)
+		return !h.Answers()
+	})
+
+	_, err = l.s.VMs.Attach(l.ctx, l.cl.ID, l.workers[1].ID, volumes.Attachment(id)) // it does not wait for a task
+	controltest.Refused(t, err, model.CodeHostUnreachable)
 }

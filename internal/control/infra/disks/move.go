@@ -48,6 +48,11 @@ func PrepareMove(tx *store.Tx, d *model.Disk, v *model.VM, reserve func() (datas
 	if err := cmp.Or(from.Require(model.CapabilityDiskMoves), to.Require(model.CapabilityDiskMoves)); err != nil {
 		return err
 	}
+	if isVolume := v.IsNode() && !d.IsDataDisk(); isVolume && !from.Answers() { // a task would hold up the node's other volumes
+		return model.Errorf(model.CodeHostUnreachable, "disk %s is on host %s, which does not answer", d.Name, from.Title()).
+			WithAction("wait for the host, or restore the volume with 'pleiad disk backup restore BACKUP'")
+	}
+
 	datastore, err := reserve()
 	if err != nil {
 		return err
