@@ -175,6 +175,20 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Machines.Delete(ctx, id); return err },
 		func() error { _, err := c.Machines.CreateJoinToken(ctx, types.JoinTokenSpec{}); return err },
 		func() error { _, err := c.Hosts.Release(ctx, id); return err },
+		func() error { _, err := c.DataBackups.List(ctx); return err },
+		func() error { _, err := c.DataBackups.Get(ctx, id); return err },
+		func() error { _, err := c.DataBackups.CreateOfVM(ctx, id, types.DataBackupCreateSpec{}); return err },
+		func() error { _, err := c.DataBackups.CreateOfDisk(ctx, id, types.DataBackupCreateSpec{}); return err },
+		func() error { _, err := c.DataBackups.ScheduleVM(ctx, id, types.DataSchedule{}); return err },
+		func() error { _, err := c.DataBackups.ScheduleDisk(ctx, id, types.DataSchedule{}); return err },
+		func() error { _, err := c.DataBackups.Restore(ctx, id, types.DataRestoreSpec{}); return err },
+		func() error {
+			_, err := c.DataBackups.RestoreNamespace(ctx, id, types.NamespaceRestoreSpec{})
+			return err
+		},
+		func() error { _, err := c.DataBackups.Protect(ctx, id, true); return err },
+		func() error { _, err := c.DataBackups.Delete(ctx, id); return err },
+		func() error { _, err := c.DataBackups.Key(ctx); return err },
 		func() error { _, err := c.Deleted.List(ctx); return err },
 		func() error { _, err := c.Deleted.Get(ctx, id); return err },
 		func() error { _, err := c.Deleted.Restore(ctx, id, types.DeletedRestoreSpec{}); return err },

@@ -23,6 +23,7 @@ type Client struct {
 	Datastores      Datastores
 	Machines        Machines
 	Orphans         Orphans
+	DataBackups     DataBackups
 	Deleted         Deleted
 	PortGroups      PortGroups
 	Subnets         Subnets
@@ -77,6 +78,7 @@ func (c *Client) newNouns() {
 	c.Hosts = Hosts{newObjects[types.Host](at("hosts")), c}
 	c.Datastores = Datastores{reader[types.Datastore](at("datastores")), c}
 	c.Machines = Machines{reader[types.Machine](at("machines")), c}
+	c.DataBackups = DataBackups{reader[types.DataBackup](at("data-backups")), c}
 	c.Deleted = Deleted{reader[types.Deleted](at("deleted")), c}
 	c.Orphans = Orphans{reader[types.Orphan](at("orphans")), c}
 	c.PortGroups = PortGroups{reader[types.PortGroup](at("portgroups")), c}

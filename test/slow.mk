@@ -114,7 +114,7 @@ provider-test test-terraform: export PLEIAD_PROVIDER = $(CURDIR)/bin/terraform-p
 
 .PHONY: provider-test
 provider-test: provider ## test the provider with OpenTofu, against a server with simulated hosts
-	@hack/install tofu
+	@hack/install tofu test
 	cd provider && $(TEST)
 	$(TEST) -count=1 -timeout 20m ./test/terraform
 

@@ -16,8 +16,8 @@ const CodeVolumesGone Code = "VolumesGone"
 // CodeVolumesWithoutClaim warns of volumes that a restored cluster no longer knows.
 const CodeVolumesWithoutClaim Code = "VolumesWithoutClaim"
 
-// ClusterBackup is a copy of a cluster's state, without the contents of its volumes. It belongs
-// to the project and outlives the cluster. If the project is deleted too, it belongs to the tenant.
+// ClusterBackup is a copy of a cluster's state. The DataBackup with the same id has the contents of its volumes.
+// It belongs to the project and outlives the cluster. If the project is deleted too, it belongs to the tenant.
 type ClusterBackup struct {
 	Meta
 	// CREATING or READY. A backup that fails is deleted.
@@ -95,6 +95,8 @@ type ClusterBackupCreateSpec struct {
 	Name string `json:"name,omitempty"`
 	// Save only the changes since the last full backup. If there is no suitable one, the backup is full.
 	Incremental bool `json:"incremental,omitempty"`
+	// Leave out the contents of volumes.
+	SkipVolumes bool `json:"skipVolumes,omitempty"`
 	// Refuse to delete the backup.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 }
@@ -106,6 +108,8 @@ type ClusterRestoreOperation struct {
 	Time string `json:"time,omitempty"`
 	// Do not back up the cluster's present state first.
 	SkipLastBackup bool `json:"skipLastBackup,omitempty"`
+	// Also replace the contents of the volumes that still exist. Those that are gone come back in any case.
+	ReplaceVolumes bool `json:"replaceVolumes,omitempty"`
 }
 
 // BackupSchedule says when a cluster is backed up. The zero value is the default schedule.
@@ -116,6 +120,8 @@ type BackupSchedule struct {
 	IntervalMinutes int `json:"intervalMinutes,omitempty"`
 	// Number of scheduled backups to keep, 1 to 200. Default: 24.
 	Keep int `json:"keep,omitempty"`
+	// Leave the contents of volumes out of scheduled backups.
+	SkipVolumes bool `json:"skipVolumes,omitempty"`
 	// How long the change log is kept, 5 to 2016000. Default: keep times the interval, but never shorter than it was.
 	RetentionMinutes int `json:"retentionMinutes,omitempty"`
 }

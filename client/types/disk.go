@@ -45,7 +45,9 @@ type Disk struct {
 	// Owners of that cluster. They own a protected disk while they contribute to its project.
 	FormerOwners []string `json:"formerOwners,omitempty"`
 	// GrowingFromGB is the previous capacity, until the host has enlarged the disk.
-	GrowingFromGB int `json:"growingFromGb,omitempty"`
+	GrowingFromGB  int           `json:"growingFromGb,omitempty"`
+	BackupSchedule DataSchedule  `json:"backupSchedule,omitzero"`
+	LastBackup     BackupOutcome `json:"lastBackup,omitzero"`
 	// Refuse to delete the disk.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Deleting is set when the disk must be deleted.

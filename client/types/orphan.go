@@ -10,13 +10,13 @@ type Orphan struct {
 	HostID string `json:"hostId"`
 	// Name of the host, or its address if it has no name.
 	Host string `json:"host"`
-	// NOT_DELETED: its host could not delete it. UNKNOWN: it has our tag, but the store has no record of it.
+	// NOT_DELETED: its host could not delete it. UNKNOWN: it has our tag, but the store has no record of it. REPLACED: a restore has put the VM on another host.
 	Cause string `json:"cause"`
 	// Since is when it became an orphan. It is not deleted before RemoveAfter. Both are
 	// milliseconds since the Unix epoch.
 	Since       int64 `json:"since"`
 	RemoveAfter int64 `json:"removeAfter"`
-	// It is only deleted on request: it may be newer than the backup that was restored, or is the other copy of a VM that does not start after a move.
+	// It is only deleted on request: it may be newer than the backup that was restored, or is the other copy of a VM that does not start after a move, or was restored without a last backup.
 	Held bool `json:"held,omitempty"`
 	// Why the last attempt to delete it failed.
 	Error *Error `json:"error,omitempty"`
@@ -43,5 +43,6 @@ func (v Orphan) MarshalJSON() ([]byte, error) {
 // Causes of orphans.
 const (
 	OrphanNotDeleted = "NOT_DELETED"
+	OrphanReplaced   = "REPLACED" // a restore has put the VM on another host
 	OrphanUnknown    = "UNKNOWN"
 )

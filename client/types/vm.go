@@ -54,7 +54,9 @@ type VM struct {
 	// Refuse to delete the VM.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Deleting is set when the VM must be deleted, whatever its state.
-	Deleting bool `json:"deleting,omitempty"`
+	Deleting       bool          `json:"deleting,omitempty"`
+	BackupSchedule DataSchedule  `json:"backupSchedule,omitzero"`
+	LastBackup     BackupOutcome `json:"lastBackup,omitzero"`
 	// Id of the VM on its host, once it has moved.
 	InstanceID string `json:"instanceId,omitempty"`
 	// TaskID is the running task, if any.
@@ -128,6 +130,8 @@ type AttachedDisk struct {
 	Path string `json:"path,omitempty"`
 	// End of the serial number by which a node with its own kernel finds a volume.
 	Serial string `json:"serial,omitempty"`
+	// Whether a node has the disk only for a backup or a restore.
+	Scratch bool `json:"scratch,omitempty"`
 }
 
 // ISO is a disc image attached to a VM.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/model"
 	operations "github.com/pleiad/pleiad/internal/operation"
+	"github.com/pleiad/pleiad/internal/policy"
 )
 
 func cancelRoute(s *server) {
@@ -32,6 +33,10 @@ func requireStarter(ctx context.Context, s *server, t *model.Task) error {
 	switch {
 	case strings.Contains(route, "/projects/"):
 		id = t.ProjectID
+	case t.Operation == model.OpBackUpData: // of a VM or a disk
+		return rightsOf(ctx).require(ctx, need(policy.Create, projects), t.ProjectID)
+	case t.Operation == model.OpRestoreData:
+		return rightsOf(ctx).require(ctx, need(policy.Grant, projects), t.ProjectID)
 	case t.Operation == model.OpCreateBackup:
 		b, err := clusterBackups.get(ctx, s.objects, id)
 		if err != nil {

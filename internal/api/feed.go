@@ -18,7 +18,7 @@ import (
 var feeds = []feed{
 	deployments, tenants, resourceTickets, projects, flavors, images, zones, subnets, hosts, machines, datastores, replicas, orphans,
 	deleted,
-	warmPools, clusters, clusterBackups, disks,
+	warmPools, clusters, clusterBackups, dataBackups, disks,
 	recent[model.Task]{tasks, func(t *model.Task) bool { return !t.State.Finished() }},
 	recent[model.AuditEntry]{auditEntries, func(*model.AuditEntry) bool { return false }},
 	vms,

@@ -14,7 +14,7 @@ func TestUnknownIDs(t *testing.T) {
 	codes := map[string]model.Code{
 		"tenants": model.CodeTenantNotFound, "resource-tickets": model.CodeResourceTicketNotFound, "projects": model.CodeProjectNotFound, "warm-pools": model.CodeWarmPoolNotFound,
 		"flavors": model.CodeFlavorNotFound, "images": model.CodeImageNotFound, "availabilityzones": model.CodeAvailabilityZoneNotFound,
-		"deleted": model.CodeDeletedNotFound,
+		"deleted": model.CodeDeletedNotFound, "data-backups": model.CodeBackupNotFound,
 
 		"hosts": model.CodeHostNotFound, "datastores": model.CodeDatastoreNotFound, "machines": model.CodeMachineNotFound, "orphans": model.CodeOrphanNotFound, "replicas": model.CodeReplicaNotFound, "subnets": model.CodeNetworkNotFound,
 		"auth": model.CodeTokenNotFound, "users": model.CodeUserNotFound, "audit": model.CodeAuditEntryNotFound, "service-accounts": model.CodeServiceAccountNotFound,

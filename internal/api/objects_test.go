@@ -80,6 +80,7 @@ func testObjects() []Override {
 		one(zones, model.Zone{}),
 		one(warmPools, model.WarmPool{}),
 		one(datastores, model.Datastore{Meta: model.Meta{Tags: []string{"fast"}}}),
+		one(dataBackups, model.DataBackup{SourceKind: "vm", TenantID: "tenant", ProjectID: "project"}),
 		one(deleted, model.Deleted{Object: "cluster", TenantID: "tenant", ProjectID: "project"}),
 		one(orphans, model.Orphan{HostID: "host", VM: &model.VM{UserData: "password: hunter2"}}),
 		one(machines, model.Machine{}),

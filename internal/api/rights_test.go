@@ -358,7 +358,7 @@ func TestOnlyOperatorsChooseAnyEndpoint(t *testing.T) {
 
 // Changes and credentials are audited once, whether they are allowed or not. Other reads are not.
 func TestEveryChangeIsAudited(t *testing.T) {
-	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|console|kubeconfig|/access/|system/backup$|/content|seal-keys|/logs|/shell|/workloads|/alerts|support-bundle")
+	s, credentials := newSociety(), regexp.MustCompile("mks_ticket|console|kubeconfig|/access/|system/backup$|backup-storage/key|/content|seal-keys|/logs|/shell|/workloads|/alerts|support-bundle")
 	for _, row := range table {
 		method, path, _ := strings.Cut(row.pattern, " ")
 		if row.allowed == anyone || row.allowed == nodesOnly || row.allowed == addOnsOnly {

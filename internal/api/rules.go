@@ -327,6 +327,23 @@ var rules = map[string]rule{
 	"PATCH /v1/backups/{id}":                   need(policy.Delete, clusterBackups),
 	"PUT /v1/projects/{id}/default_protection": need(policy.Grant, projects),
 
+	"GET /v1/data-backups":                    anyUser,
+	"GET /v1/data-backups/{id}":               need(policy.View, dataBackups),
+	"PATCH /v1/data-backups/{id}":             need(policy.Use, dataBackups),
+	"DELETE /v1/data-backups/{id}":            need(policy.Delete, dataBackups),
+	"POST /v1/data-backups/{id}/restore":      need(policy.Use, dataBackups),
+	"POST /v1/backups/{id}/restore_namespace": need(policy.Use, clusterBackups),
+	"POST /v1/vms/{id}/backups":               need(policy.Change, vms),
+	"POST /v1/disks/{id}/backups":             need(policy.Change, disks),
+	"PUT /v1/vms/{id}/backup_schedule":        need(policy.Grant, vms), // it deletes backups
+	"PUT /v1/disks/{id}/backup_schedule":      need(policy.Grant, disks),
+	"GET /v1/system/backup-storage/key":       onSystem(policy.Administer),
+
+	// The handler of these requires the token of a running backup or restore.
+	"GET /node/v1/repository/{file...}":    {audience: public},
+	"POST /node/v1/repository/{file...}":   {audience: public},
+	"DELETE /node/v1/repository/{file...}": {audience: public},
+
 	"GET /v1/deleted":               anyUser,
 	"GET /v1/deleted/{id}":          need(policy.View, deleted),
 	"POST /v1/deleted/{id}/restore": need(policy.Change, deleted), // see also requireTarget
@@ -449,6 +466,12 @@ func referencesOf(body any) (all []reference) {
 		add(need(policy.Use, clusters), b.ClusterID)
 	case model.DeletedRestoreSpec:
 		add(need(policy.Create, projects), b.ProjectID)
+	case model.DataRestoreSpec:
+		add(need(policy.Grant, clusters), b.ClusterID)
+		add(need(policy.Grant, projects), b.ProjectID)
+		localities = b.Affinities
+	case model.NamespaceRestoreSpec:
+		add(need(policy.Grant, clusters), b.ClusterID)
 	case model.DiskCreateSpec:
 		localities = b.Affinities
 	}

@@ -27,6 +27,7 @@ var nouns = []entry{
 	{vms, vmRoutes},
 	{disks, diskRoutes},
 	{clusterBackups, clusterBackupRoutes},
+	{dataBackups, dataBackupRoutes},
 	{webhooks, webhookRoutes},
 	{tasks, taskRoutes},
 	{replicas, replicaRoutes},
@@ -68,6 +69,9 @@ type Services struct {
 	VMs             VMs
 	Disks           Disks
 	ClusterBackups  ClusterBackups
+	DataBackups     DataBackups
+	DataRestores    DataRestores
+	Repositories    Repositories
 	ChangeLogs      ChangeLogs
 	Buckets         Buckets
 	Webhooks        Webhooks
@@ -131,6 +135,9 @@ func ServicesOf(c *control.Controller) Services {
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		ClusterBackups:  c.Backups,
+		DataBackups:     c.DataBackups,
+		DataRestores:    c.DataRestores,
+		Repositories:    c.Repositories,
 		ChangeLogs:      c.ChangeLogs,
 		Buckets:         c.Buckets,
 		Webhooks:        c.Webhooks,

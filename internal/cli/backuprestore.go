@@ -19,16 +19,28 @@ import (
 const restoreTimeHelp = "`TIME` to restore to, such as '2027-01-31 08:00:00+01', '10m ago' or latest"
 
 func backupRestore(s *session) *cobra.Command {
-	var noWait bool
 	var op types.ClusterRestoreOperation
+	var flags restoreFlags
+	var namespace string
 	c := clusterBackups.objectCommand(s, "restore", "Restore a cluster from a backup, or to a point in time", nil)
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
+		isPartial := c.Flags().Changed("namespace") || c.Flags().Changed("volume")
+		if isPartial && namespace+flags.spec.Part == "" {
+			return usagef("--namespace and --volume need a name")
+		}
+		if !isPartial && (c.Flags().Changed("name") || c.Flags().Changed("cluster")) {
+			return usagef("--name and --cluster need --namespace or --volume; for a copy of the whole cluster, use \"pleiad cluster create --from-backup\"")
+		}
+
 		b, target, err := findRestorePoint(ctx, s, c, args[0])
 		if err != nil {
 			return err
 		}
+		if isPartial {
+			return flags.restorePart(ctx, s, api, b, namespace)
+		}
 
-		op.BackupID, op.Time = b.ID, target.String()
+		op.BackupID, op.Time, op.SkipLastBackup = b.ID, target.String(), flags.spec.SkipLastBackup
 		task, err := destructive{restoreEffect(b, target), func(api *client.Client) (*types.Task, error) {
 			return api.Backups.RestoreWith(ctx, b.ClusterID, op)
 		}}.after(ctx, s, api, s.prompt.confirmDataLoss)
@@ -38,7 +50,11 @@ func backupRestore(s *session) *cobra.Command {
 		} else if err != nil {
 			return err
 		}
-		return s.clusterTask(ctx, task, "Restoring", b.ClusterName, noWait)
+
+		if err := s.clusterTask(ctx, task, "Restoring", b.ClusterName, flags.noWait); err != nil || flags.noWait {
+			return err
+		}
+		return awaitVolumes(ctx, s, b.ClusterID, op.ReplaceVolumes)
 	})
 	c.Long = `Return a cluster to the state in one of its backups. A cluster that works is backed up first, so that
 you can undo this. It keeps its address and its credentials. With --time, name the cluster, and the
@@ -47,12 +63,21 @@ command chooses the backup.
 In Kubernetes, new nodes replace the control plane and the workers that joined or received a
 volume after the backup. Other types, such as databases, load the backup into their running nodes.
 
+Volumes that are gone come back, and the others keep their contents unless you pass --replace-volumes.
+--namespace and --volume restore only that, and leave the nodes alone.
+
 To restore into a new cluster, use "pleiad cluster create --from-backup".`
 	c.Example = `  pleiad cluster backup restore before-upgrade
+  pleiad cluster backup restore before-upgrade --namespace shop --name shop-copy
   pleiad cluster backup restore db --time 2027-01-31T08:00:00Z`
 	c.Flags().String("time", "", restoreTimeHelp)
-	c.Flags().BoolVar(&op.SkipLastBackup, "skip-last-backup", false, "do not back up the cluster's present state first")
-	noWaitFlag(c, &noWait)
+	c.Flags().BoolVar(&flags.spec.SkipLastBackup, "skip-last-backup", false, "do not back up the cluster's present state first")
+	c.Flags().BoolVar(&op.ReplaceVolumes, "replace-volumes", false, "also replace the contents of the volumes that still exist")
+	c.Flags().StringVar(&namespace, "namespace", "", "restore only the namespace with this `NAME`, with its volumes")
+	c.Flags().StringVarP(&flags.spec.Name, "name", "n", "", "restore the namespace or the volume as a copy with this `NAME`")
+	flags.addVolumeFlags(s, c)
+	c.MarkFlagsMutuallyExclusive("namespace", "volume", "replace-volumes", "time")
+	noWaitFlag(c, &flags.noWait)
 	return c
 }
 

@@ -18,6 +18,7 @@ type scheduleFlags struct {
 	every, retention time.Duration
 	keep             int
 	on, off          bool
+	skipVolumes      bool
 }
 
 func backupSchedule(s *session) *cobra.Command {
@@ -36,7 +37,10 @@ func backupSchedule(s *session) *cobra.Command {
 		}
 
 		schedule := flags.applyTo(found.BackupSchedule)
-		if slices.ContainsFunc([]string{"every", "keep", "retention", "on", "off"}, c.Flags().Changed) {
+		if c.Flags().Changed("skip-volumes") {
+			schedule.SkipVolumes = flags.skipVolumes
+		}
+		if slices.ContainsFunc([]string{"every", "keep", "retention", "on", "off", "skip-volumes"}, c.Flags().Changed) {
 			if found, err = setSchedule(ctx, s, api, found, schedule); err != nil {
 				return err
 			}
@@ -49,6 +53,7 @@ func backupSchedule(s *session) *cobra.Command {
 	f.IntVar(&flags.keep, "keep", 0, "`NUMBER` of scheduled backups to keep, 1 to 200")
 	f.DurationVar(&flags.retention, "retention", 0, "`DURATION` for which the change log is kept, so that a restore can reach any time in it")
 	f.BoolVar(&flags.off, "off", false, "take no scheduled backups, and do not rebuild a lost control plane automatically")
+	f.BoolVar(&flags.skipVolumes, "skip-volumes", false, "leave out the contents of volumes; --skip-volumes=false includes them again")
 	f.BoolVar(&flags.on, "on", false, "undo --off")
 	return c
 }
@@ -74,6 +79,7 @@ func (f scheduleFlags) applyTo(was types.BackupSchedule) types.BackupSchedule {
 		IntervalMinutes:  int(cmp.Or(f.every, was.Interval()).Minutes()),
 		Keep:             cmp.Or(f.keep, was.Kept()),
 		RetentionMinutes: cmp.Or(int(f.retention.Minutes()), was.RetentionMinutes),
+		SkipVolumes:      was.SkipVolumes,
 	}
 }
 
@@ -108,6 +114,9 @@ func scheduleColumns(ctx context.Context, s *session, api *client.Client, cl *ty
 		return columns
 	}
 
+	if cl.BackupSchedule.SkipVolumes {
+		columns = append(columns, column[types.BackupSchedule]{"Volumes", func(types.BackupSchedule) string { return "left out" }})
+	}
 	if k, err := kindOf(ctx, api, cl); err != nil || !k.Has(types.FeatureChangeLog) {
 		return columns
 	}

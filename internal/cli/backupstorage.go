@@ -37,6 +37,7 @@ func backupStorageCommand(s *session) *cobra.Command {
 		})}
 	}
 	return groupCommand("backup-storage", "Manage the S3-compatible storage for backups",
+		backupStorageKey(s),
 		command("show", "Show where backups go", nil),
 		backupStorageSet(s),
 		command("save", "Back up the server's store to the bucket now", client.System.SaveStore),

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -54,7 +55,8 @@ var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 }
 
 func clusterBackupCommand(s *session) *cobra.Command {
-	c := clusterBackups.command(s, backupCreate(s), backupList(s), backupTimes(s), backupRestore(s), backupDownload(s), backupSchedule(s))
+	c := clusterBackups.command(s,
+		backupCreate(s), backupList(s), backupShow(s), backupTimes(s), backupRestore(s), backupDownload(s), backupSchedule(s))
 	c.Use = "backup"
 	return c
 }
@@ -78,13 +80,35 @@ func backupCreate(s *session) *cobra.Command {
 	})
 	c.Use, c.Example = "create CLUSTER", "  pleiad cluster backup create demo --name before-upgrade"
 	c.Long = `Back up the data of a cluster. For a database, that is all its contents. For Kubernetes, it is
-the objects, without the contents of volumes. The backup stays until you delete it, even if you
+the objects and the contents of volumes. The backup stays until you delete it, even if you
 delete the cluster.`
 	c.Flags().StringVarP(&spec.Name, "name", "n", "", "`NAME` of the backup (default: the cluster's name and the time)")
 	c.Flags().BoolVar(&spec.Incremental, "incremental", false, "save only the changes since the last full manual backup, if the type can")
+	c.Flags().BoolVar(&spec.SkipVolumes, "skip-volumes", false, "leave out the contents of volumes")
 	protectionFlag(c.Flags(), &spec.DeletionProtection, "backup")
 	noWaitFlag(c, &noWait)
 	return c
+}
+
+func backupShow(s *session) *cobra.Command {
+	return clusterBackups.objectCommand(s, "show", "Show a cluster backup", func(ctx context.Context, api *client.Client, args []string) error {
+		b, err := clusterBackups.find(ctx, s, args[0])
+		if err != nil {
+			return err
+		}
+		if err := clusterBackups.print(s.out, *b); err != nil || s.out.format != formatTable {
+			return err
+		}
+
+		data, err := api.DataBackups.Get(ctx, b.ID)
+		if errors.Is(err, types.ErrorOf(types.CodeBackupNotFound)) || isOldServer(err) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		return printParts(s, data)
+	})
 }
 
 func backupList(s *session) *cobra.Command {

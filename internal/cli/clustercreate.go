@@ -64,6 +64,11 @@ settings of a type, with their defaults.`,
 		if err := s.clusterTask(ctx, task, "Creating", spec.Name, flags.noWait); err != nil {
 			return err
 		}
+		if !flags.noWait && spec.BackupID != "" {
+			if err := awaitVolumes(ctx, s, task.Entity.ID, false); err != nil {
+				return err
+			}
+		}
 		if !flags.noWait && s.out.format == formatTable {
 			shell := thisMachine(s.env.Getenv).Shell(parentProgram())
 			fmt.Fprintln(s.env.Stderr, "To use it, run:", shell.Evaluate(envCommand(c, spec.Name)))

@@ -64,7 +64,11 @@ func (f *recoverFlags) run(ctx context.Context, s *session, api *client.Client, 
 	if err != nil {
 		return err
 	}
-	return s.clusterTask(ctx, task, "Recovering", found.Name, f.noWait)
+
+	if err := s.clusterTask(ctx, task, "Recovering", found.Name, f.noWait); err != nil || f.noWait || plan.Operation.BackupID == "" {
+		return err
+	}
+	return awaitVolumes(ctx, s, found.ID, false)
 }
 
 func printRecovery(w io.Writer, plan *types.RecoveryPlan) {

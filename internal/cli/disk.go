@@ -38,6 +38,7 @@ var disks = resource[types.Disk, client.Disks]{
 		{"Cluster", ownerText}, {"Claim", claimText}, {"Source", sourceText}, {"Protected", protectionText}, {"Set aside until", setAsideText},
 		{"Deletion protection", func(v types.Disk) string { return onText(v.DeletionProtection) }},
 	},
+	forPeople:  []column[types.Disk]{{"Backups", func(d types.Disk) string { return backupsText(d.BackupSchedule, d.LastBackup) }}},
 	otherNames: func(d types.Disk) []string { return strings.Fields(d.Claim) },
 	outdated:   released,
 	state:      func(d types.Disk) string { return string(d.State) },
@@ -51,7 +52,8 @@ var disks = resource[types.Disk, client.Disks]{
 func init() { register(forTenants, diskCommand) }
 
 func diskCommand(s *session) *cobra.Command {
-	return disks.command(s, diskCreate(s), diskResize(s), diskSnapshot(s), diskClone(s), diskAssign(s), diskUnassign(s))
+	return disks.command(s,
+		diskCreate(s), diskResize(s), diskSnapshot(s), diskClone(s), diskAssign(s), diskUnassign(s), diskBackupCommand(s))
 }
 
 func diskCreate(s *session) *cobra.Command {

@@ -125,6 +125,10 @@ func sayUndo(p *printer, t types.Task, cluster string) {
 	case deleted != "" && t.State == types.TaskCompleted:
 		p.say("To undo the deletion, run \"pleiad deleted restore %s\"", deleted)
 	case backup == "":
+	case t.Operation == model.OpRestoreData && t.Entity.Kind == "vm":
+		p.say("To undo the restore, run \"pleiad vm backup restore %s\"", backup)
+	case t.Operation == model.OpRestoreData:
+		p.say("To get the former contents back, run \"pleiad disk backup restore %s\"", backup)
 	case t.Operation == model.OpDeleteCluster:
 		p.say("To get its data back, run \"pleiad cluster create --from-backup %s --name %s\"", backup, cluster)
 	default:

@@ -19,6 +19,7 @@ var outcomes = map[string]string{
 	"ADD_TAG":                           "Tagged %s",
 	"ATTACH_DISK":                       "Attached the disk to %s",
 	"ATTACH_ISO":                        "Inserted the ISO into %s",
+	"BACK_UP_DATA":                      "Created %s",
 	"CANCEL_TASK":                       "Canceled the task of %s",
 	"CHANGE_CLUSTER_ADD_ONS":            "Changed the add-ons of %s",
 	"CHANGE_CLUSTER_VERSION":            "Upgraded %s",
@@ -78,6 +79,8 @@ func entityText(task types.Task) string {
 		return "the installation"
 	case "vm":
 		noun = "VM"
+	case "data backup":
+		noun = "backup"
 	}
 	return noun + " " + ref{task.Entity.ID, oneLine(task.EntityName)}.String()
 }

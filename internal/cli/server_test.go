@@ -207,6 +207,9 @@ func (s *testServer) config() api.Config {
 			VMs:             &fakeVMs{ids: ids, requests: s.requests},
 			Disks:           &fakeDisks{ids: ids, requests: s.requests},
 			Tasks:           &fakeTasks{},
+			DataBackups:     struct{ api.DataBackups }{},
+			DataRestores:    struct{ api.DataRestores }{},
+			Repositories:    struct{ api.Repositories }{},
 			Deleted:         struct{ api.Deleted }{}, // package files tests these commands
 			Webhooks:        struct{ api.Webhooks }{},
 			Volumes:         struct{ api.Volumes }{},

@@ -28,6 +28,12 @@ func stepTitle(entity types.Entity, operation string) string {
 		return "Reserve quota and capacity"
 	case operation == types.StepLastBackup:
 		return "Take a last backup"
+	case operation == types.OpBackUpData:
+		return "Save the contents"
+	case operation == types.StepFetchData:
+		return "Fetch the backup"
+	case operation == types.StepReplaceData:
+		return "Put it in place"
 	case operation == "RESTART_NODE":
 		return "Restart the node"
 	case operation == "CREATE_VM" && entity.Kind == "cluster":

@@ -59,6 +59,7 @@ var vms = resource[types.VM, client.VMs]{
 		{"Deletion protection", func(v types.VM) string { return onText(v.DeletionProtection) }},
 	},
 	forPeople: []column[types.VM]{
+		{"Backups", func(v types.VM) string { return backupsText(v.BackupSchedule, v.LastBackup) }},
 		{"Machine size", func(v types.VM) string { return v.Size }},
 		{"PCI devices", func(v types.VM) string { return devicesText(v.Devices) }},
 	},
@@ -78,6 +79,7 @@ func vmCommand(s *session) *cobra.Command {
 	suspend := vms.action(s, "suspend", "Suspend a VM", client.VMs.Suspend)
 	suspend.Long = "Suspend a VM. It keeps its memory until it is resumed."
 	return vms.command(s, vmCreate(s), vmShow(s), vmNetworks(s), vmSetMetadata(s), vmSetTag(s), vmCreateImage(s), vmAttachISO(s), vmTicket(s),
+		vmBackupCommand(s),
 		vms.action(s, "detach-iso", "Eject the ISO image from a VM's drive", client.VMs.DetachISO),
 		vms.action(s, "start", "Start a VM", client.VMs.Start), stop,
 		vms.action(s, "restart", "Restart a VM", client.VMs.Restart), suspend,

@@ -32,6 +32,14 @@ func (c *Controller) CancelTask(ctx context.Context, id string) (*model.Task, er
 		s := *c.Disks
 		s.Writer = c.base.Canceling(s.Writer, id)
 		return s.DeleteDisk(ctx, t.Entity.ID)
+	case model.OpBackUpData:
+		s := *c.DataBackups
+		s.Writer = c.base.Canceling(s.Writer, id)
+		return s.Delete(ctx, t.Entity.ID)
+	case model.OpRestoreData:
+		s := *c.DataRestores
+		s.Writer = c.base.Canceling(s.Writer, id)
+		return s.Stop(ctx, t)
 	case model.OpEnterMaintenance:
 		s := *c.Hosts
 		s.Writer = c.base.Canceling(s.Writer, id)

@@ -21,11 +21,14 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/databackups"
+	"github.com/pleiad/pleiad/internal/control/cluster/datarestores"
 	"github.com/pleiad/pleiad/internal/control/cluster/deleted"
 	"github.com/pleiad/pleiad/internal/control/cluster/endpoints"
 	"github.com/pleiad/pleiad/internal/control/cluster/logins"
 	"github.com/pleiad/pleiad/internal/control/cluster/losses"
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
+	"github.com/pleiad/pleiad/internal/control/cluster/mounts"
 	"github.com/pleiad/pleiad/internal/control/cluster/nodeaccess"
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
 	"github.com/pleiad/pleiad/internal/control/cluster/photon"
@@ -52,6 +55,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/orphans"
 	"github.com/pleiad/pleiad/internal/control/infra/protection"
+	"github.com/pleiad/pleiad/internal/control/infra/repositories"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
@@ -98,6 +102,12 @@ type Config struct {
 	Workers int
 	// BackupDir is the directory for the backups of clusters, and ChangesDir that for their change logs.
 	BackupDir, ChangesDir string
+	// ContentsDir is the directory for data backups.
+	ContentsDir string
+	// Restic has the paths at which to look for that program. Without any, clusters' backups leave out their volumes.
+	Restic []string
+	// CompanyCAs returns what verifies the server's certificate for people, which restic can get too. It is optional.
+	CompanyCAs func() []byte
 	// BackupLimit is the total size of each project's backups in bytes; 0 means backups.DefaultLimit.
 	BackupLimit int64
 	// Providers are the identity providers that users can log in with.
@@ -167,6 +177,11 @@ type Controller struct {
 	Audit      *audit.Recorder
 	Authority  *authority.Service
 	Sets       *sets.Service
+
+	DataBackups  *databackups.Service
+	DataRestores *datarestores.Service
+	Repositories *repositories.Service
+
 	// Usage measures hosts only while its own Run is running.
 	Usage   *usage.Meter
 	History *history.Service
@@ -251,6 +266,8 @@ func New(cfg Config) *Controller {
 		Base: base, Clusters: core, Buckets: storage, Logs: logs, Upgraded: cfg.Store.Upgraded,
 		Files: backups.NewFiles(storage, cfg.BackupDir, cfg.Replica, cfg.Peers),
 	}
+	onNodes := &mounts.Access{Core: core, Call: switchboard.Call, URLs: cfg.NodeEndpoints, Anchors: anchorsOf(cfg, cas)}
+	data := newDataParts(cfg, backupCore, vmReconciler, onNodes)
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
 	observed := observer.New(base, nodes.Tracker, cfg.Replica, runner.Alive)
@@ -268,7 +285,9 @@ func New(cfg Config) *Controller {
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core), servicing.RestartFollower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
-	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket}, buckets.Sweeper{Registry: storage})
+	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket, HasRepositories: data.Repositories.InBucket})
+	runner.Register(buckets.Sweeper{Registry: storage})
+	runner.Register(data.reconcilers...)
 	runner.Register(&deleted.Reconciler{Base: base, Sessions: sessions, Audit: recorder.Record})
 	sender := webhooks.NewSender(base, cfg.StoreEndpoints)
 	runner.Register(webhooks.Announcer{Base: base, Observer: observed}, webhooks.Courier{Base: base, Sender: sender}, webhooks.Sweeper{Base: base})
@@ -339,15 +358,24 @@ func New(cfg Config) *Controller {
 		Sessions:   sessions,
 		Causes:     causes,
 		Sets:       &sets.Service{Types: core.Types(), Writer: users, Hosts: drift.Inspector{Base: base, Sessions: sessions}},
-		config:     cfg,
-		base:       base,
-		mirror:     changelogs.Mirror{Core: logs, Replica: cfg.Replica, Peers: cfg.Peers},
+
+		DataBackups:  &databackups.Service{Core: data.Core.Core, Writer: users},
+		DataRestores: &datarestores.Service{Core: data.Core, Writer: users},
+		Repositories: &repositories.Service{Registry: data.Repositories, Writer: users},
+
+		config: cfg,
+		base:   base,
+		mirror: changelogs.Mirror{Core: logs, Replica: cfg.Replica, Peers: cfg.Peers},
 	}
 }
 
 // Run reconciles this replica's share of the work until ctx ends. It returns when everything
 // that it started has stopped.
 func (c *Controller) Run(ctx context.Context) error {
+	if err := c.Repositories.Gateway.Clean(); err != nil {
+		c.base.Log.Warn("cannot delete the temporary files of backups", "error", err)
+	}
+
 	var wg sync.WaitGroup
 	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Calls.Run, c.Images.Run, c.Backups.Run, c.mirror.Run, c.Accounts.Run, c.Causes.Run, c.Replicas.Run} {
 		wg.Go(func() { run(ctx) })

@@ -9,6 +9,8 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/databackups"
+	"github.com/pleiad/pleiad/internal/control/cluster/datarestores"
 	"github.com/pleiad/pleiad/internal/control/cluster/deleted"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
 	"github.com/pleiad/pleiad/internal/control/cluster/upgrades"
@@ -20,6 +22,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/images"
 	"github.com/pleiad/pleiad/internal/control/infra/orphans"
+	"github.com/pleiad/pleiad/internal/control/infra/repositories"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 )
 
@@ -50,7 +53,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		}
 	}
 	for _, r := range []any{
-		&addons.Reconciler{}, &deleted.Reconciler{},
+		&addons.Reconciler{}, &deleted.Reconciler{}, &databackups.Reconciler{}, &datarestores.Reconciler{}, &repositories.Tidier{},
 		&reconcile.Waker{}, &hosts.Reconciler{}, &images.Reconciler{}, &disks.Reconciler{}, &backups.Reconciler{},
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
 		&pools.Autoscaler{}, &warm.Reconciler{}, &changelogs.Reconciler{}, &buckets.Keeper{}, &buckets.Sweeper{},

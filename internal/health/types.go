@@ -125,6 +125,11 @@ var Types = []Type{
 		Action:  "remove the cause, and " + actionBackUp,
 	},
 	{
+		Name: model.ConditionVolumesBackedUp, Of: "cluster",
+		Meaning: "The last backup does not have the [contents of all volumes](../use/data-backups.md), or a pod's command has failed.",
+		Action:  "remove the cause, and " + actionBackUp,
+	},
+	{
 		Name: model.ConditionChangesSaved, Of: "cluster",
 		Meaning: "The [change log](../use/point-in-time.md) is five minutes behind, has a gap, or did not fit the project's limit.",
 		Action:  "remove the cause, and " + actionBackUp,

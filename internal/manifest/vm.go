@@ -1,5 +1,9 @@
 package manifest
 
+import (
+	"github.com/pleiad/pleiad/internal/model"
+)
+
 // Disk describes a persistent disk.
 type Disk struct {
 	InProject
@@ -8,7 +12,8 @@ type Disk struct {
 	Zone       string   `json:"zone,omitzero" file:"instruction" ref:"Zone" doc:"Availability zone to create it in."`
 	Tags       []string `json:"tags,omitzero" file:"initial,unordered" input:"text" doc:"Labels for people."`
 
-	DeletionProtection *bool `json:"deletionProtection,omitzero" file:"clears" doc:"Refuse to delete or replace the disk."`
+	BackupSchedule     *model.DataSchedule `json:"backups,omitzero" file:"clears" doc:"Schedule of backups."`
+	DeletionProtection *bool               `json:"deletionProtection,omitzero" file:"clears" doc:"Refuse to delete or replace the disk."`
 }
 
 // Key implements Document.
@@ -38,7 +43,8 @@ type VM struct {
 	UserData       Secret                   `json:"userData,omitzero" file:"initial" doc:"Input of cloud-init, or public SSH keys."`
 	Environment    map[string]Secret        `json:"environment,omitzero" file:"initial" doc:"Variables of the init process."`
 
-	DeletionProtection *bool `json:"deletionProtection,omitzero" file:"clears" doc:"Refuse to delete or replace the VM."`
+	BackupSchedule     *model.DataSchedule `json:"backups,omitzero" file:"clears" doc:"Schedule of backups, which include its persistent disks."`
+	DeletionProtection *bool               `json:"deletionProtection,omitzero" file:"clears" doc:"Refuse to delete or replace the VM."`
 	Access
 }
 

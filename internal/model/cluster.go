@@ -116,6 +116,7 @@ type Cluster struct {
 	BackupSchedule BackupSchedule   `json:"backupSchedule,omitzero"`
 	Backup         *RunningBackup   `json:"runningBackup,omitempty" client:"-"`
 	Restore        *RunningRestore  `json:"runningRestore,omitempty" client:"-"`
+	VolumesTaskID  string           `json:"volumesTaskId,omitempty" doc:"Task that fills the volumes after the cluster's last restore, if that needed one."`
 	Recovery       *RunningRecovery `json:"runningRecovery,omitempty" client:"-"`
 	Update         *RunningUpdate   `json:"runningUpdate,omitempty" client:"-"`
 	Action         *RunningAction   `json:"runningAction,omitempty" client:"-"`

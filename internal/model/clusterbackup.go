@@ -26,8 +26,8 @@ const ConditionChangesSaved = "ChangesSaved"
 // long a data disk is set aside.
 const KeptAfterDeletion = 30 * 24 * time.Hour
 
-// ClusterBackup is a copy of a cluster's state, without the contents of its volumes. It belongs
-// to the project and outlives the cluster. If the project is deleted too, it belongs to the tenant.
+// ClusterBackup is a copy of a cluster's state. The DataBackup with the same id has the contents of its volumes.
+// It belongs to the project and outlives the cluster. If the project is deleted too, it belongs to the tenant.
 type ClusterBackup struct {
 	Meta
 	State       State       `json:"state" doc:"CREATING or READY. A backup that fails is deleted."`
@@ -78,6 +78,7 @@ func (b *ClusterBackup) FileName() string { return b.Name + "." + cmp.Or(b.Forma
 type ClusterBackupCreateSpec struct {
 	Name        string `json:"name,omitempty" doc:"Default: the cluster's name and the time."`
 	Incremental bool   `json:"incremental,omitempty" doc:"Save only the changes since the last full backup. If there is no suitable one, the backup is full."`
+	SkipVolumes bool   `json:"skipVolumes,omitempty" doc:"Leave out the contents of volumes."`
 
 	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the backup."`
 }
@@ -88,6 +89,7 @@ type ClusterRestoreOperation struct {
 	Time     string `json:"time,omitempty" maxLength:"64" doc:"Replay the change log after the backup up to this time, or to its end with \"latest\"." example:"2027-01-31T08:00:00Z"`
 
 	SkipLastBackup bool `json:"skipLastBackup,omitempty" doc:"Do not back up the cluster's present state first."`
+	ReplaceVolumes bool `json:"replaceVolumes,omitempty" doc:"Also replace the contents of the volumes that still exist. Those that are gone come back in any case."`
 }
 
 // BackupSchedule says when a cluster is backed up. The zero value is the default schedule.
@@ -95,6 +97,8 @@ type BackupSchedule struct {
 	Disabled        bool `json:"disabled,omitempty" doc:"Take no scheduled backups, and do not rebuild a lost control plane automatically."`
 	IntervalMinutes int  `json:"intervalMinutes,omitempty" doc:"Time between backups, 5 to 10080. Default: 60."`
 	Keep            int  `json:"keep,omitempty" doc:"Number of scheduled backups to keep, 1 to 200. Default: 24."`
+
+	SkipVolumes bool `json:"skipVolumes,omitempty" doc:"Leave the contents of volumes out of scheduled backups."`
 
 	RetentionMinutes int `json:"retentionMinutes,omitempty" doc:"How long the change log is kept, 5 to 2016000. Default: keep times the interval, but never shorter than it was."`
 }
@@ -149,6 +153,9 @@ type RunningBackup struct {
 	HoldsUntil int64    `json:"holdsUntil,omitempty" doc:"Until then, planned work on the node waits for the backup. Milliseconds since the Unix epoch."`
 	Last       bool     `json:"last,omitempty" doc:"Whether the cluster's deletion or restore waits for the backup, at most until holdsUntil."`
 	Steps      []string `json:"steps,omitempty" doc:"Ids of a last backup's steps in the plan of its node."`
+	// SkipsVolumes is set from the start, and SavesVolumes once a last backup waits only for them.
+	SkipsVolumes bool `json:"skipsVolumes,omitempty"`
+	SavesVolumes bool `json:"savesVolumes,omitempty"`
 }
 
 // Holds reports whether planned work on a node must wait for the backup, which may be nil.

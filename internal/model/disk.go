@@ -1,6 +1,9 @@
 package model
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // DiskState is the state of a persistent disk.
 type DiskState string
@@ -50,7 +53,16 @@ type Disk struct {
 	// Left is the previous location, until the copy there has been deleted.
 	Left *DiskPlace `json:"left,omitempty" client:"-"`
 
+	BackupSchedule DataSchedule  `json:"backupSchedule,omitzero"`
+	LastBackup     BackupOutcome `json:"lastBackup,omitzero"`
+	// Handle is the id by which the disk's cluster knows it, if a restore has put it in the place of another disk.
+	Handle  string  `json:"handle,omitempty" client:"-"`
+	Scratch Scratch `json:"scratch,omitzero" client:"-"`
+	// HeldBy is the backup or the restore that keeps the disk from being attached or changed.
+	HeldBy string `json:"heldBy,omitempty" client:"-"`
+
 	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the disk."`
+
 	// Deleting is set when the disk must be deleted.
 	Deleting   bool        `json:"deleting,omitempty"`
 	Undo       Undo        `json:"undo,omitzero" client:"-"`
@@ -101,6 +113,21 @@ func (d *Disk) Place() DiskPlace {
 // SetPlace sets the disk's current location.
 func (d *Disk) SetPlace(p DiskPlace) {
 	d.Host, d.HostID, d.Datastore, d.Volume = p.Host, p.HostID, p.Datastore, p.Volume
+}
+
+// IsScratch reports whether the disk belongs to a running backup or restore.
+func (d *Disk) IsScratch() bool { return d.Scratch.JobID != "" }
+
+// IsVolume reports whether the disk belongs to the storage driver of a cluster.
+func (d *Disk) IsVolume() bool { return d.ClusterID != "" && !d.IsDataDisk() }
+
+// VolumeID returns the id by which a cluster knows the disk.
+func (d *Disk) VolumeID() string { return cmp.Or(d.Handle, d.ID) }
+
+// ClaimName returns NAMESPACE/NAME of the claim that the disk was created for, or "".
+func (d *Disk) ClaimName() string {
+	_, claim, _ := strings.Cut(d.Claim, "/")
+	return claim
 }
 
 // IsDataDisk reports whether the disk belongs to a node of its cluster, rather than to the cluster's storage driver.

@@ -7,12 +7,12 @@ type Orphan struct {
 	Meta
 	HostID string `json:"hostId"`
 	Host   string `json:"host" doc:"Name of the host, or its address if it has no name."`
-	Cause  string `json:"cause" doc:"NOT_DELETED: its host could not delete it. UNKNOWN: it has our tag, but the store has no record of it."`
+	Cause  string `json:"cause" doc:"NOT_DELETED: its host could not delete it. UNKNOWN: it has our tag, but the store has no record of it. REPLACED: a restore has put the VM on another host."`
 	// Since is when it became an orphan. It is not deleted before RemoveAfter. Both are
 	// milliseconds since the Unix epoch.
 	Since       int64  `json:"since"`
 	RemoveAfter int64  `json:"removeAfter"`
-	Held        bool   `json:"held,omitempty" doc:"It is only deleted on request: it may be newer than the backup that was restored, or is the other copy of a VM that does not start after a move."`
+	Held        bool   `json:"held,omitempty" doc:"It is only deleted on request: it may be newer than the backup that was restored, or is the other copy of a VM that does not start after a move, or was restored without a last backup."`
 	Error       *Error `json:"error,omitempty" doc:"Why the last attempt to delete it failed."`
 	// VM is the last known record. Its host capacity and addresses stay reserved while it
 	// may still exist.
@@ -25,5 +25,6 @@ type Orphan struct {
 // Causes of orphans.
 const (
 	OrphanNotDeleted = "NOT_DELETED"
+	OrphanReplaced   = "REPLACED" // a restore has put the VM on another host
 	OrphanUnknown    = "UNKNOWN"
 )

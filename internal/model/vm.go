@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -65,6 +66,12 @@ type VM struct {
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
 	Undo     Undo `json:"undo,omitzero" client:"-"`
+	// Loading is set until a restore has put the VM on its host.
+	Loading        bool          `json:"loading,omitempty" client:"-"`
+	BackupSchedule DataSchedule  `json:"backupSchedule,omitzero"`
+	LastBackup     BackupOutcome `json:"lastBackup,omitzero"`
+	// Lineage is the Identity of the deleted VM in whose place a restore has created this one.
+	Lineage string `json:"lineage,omitempty" client:"-"`
 	// GuestID is the id that a restored VM had when it first booted.
 	GuestID string `json:"guestId,omitempty" client:"-"`
 	// Hardened is the value that Cluster.Hardened had when the node was created.
@@ -155,6 +162,7 @@ type AttachedDisk struct {
 	BootDisk   bool      `json:"bootDisk"`
 	Path       string    `json:"path,omitempty" doc:"Mount point in a system container."`
 	Serial     string    `json:"serial,omitempty" doc:"End of the serial number by which a node with its own kernel finds a volume."`
+	Scratch    bool      `json:"scratch,omitempty" doc:"Whether a node has the disk only for a backup or a restore."`
 }
 
 // ISO is a disc image attached to a VM.
@@ -164,6 +172,9 @@ type ISO struct {
 	Name string `json:"name"`
 	Size int64  `json:"size" doc:"Bytes."`
 }
+
+// Identity returns an id that stays the same if the VM is deleted and restored.
+func (v *VM) Identity() string { return cmp.Or(v.Lineage, v.GuestID, v.ID) }
 
 // IsNode reports whether the VM has an agent that takes plans from the controller.
 func (v *VM) IsNode() bool { return v.Solo || !v.IsStandalone() }

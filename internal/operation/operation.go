@@ -67,6 +67,9 @@ var All = []Operation{
 		Cancel: "start no more upgrades, and let the running ones finish"},
 	{Name: model.OpCreateVM, Title: "creation of a VM", Route: "POST /v1/projects/{id}/vms", Cancel: "delete the VM"},
 	{Name: model.OpCreateDisk, Title: "creation of a disk", Route: "POST /v1/projects/{id}/disks", Cancel: "delete the disk"},
+	{Name: model.OpBackUpData, Title: "backup of a VM or a disk", Route: "POST /v1/vms/{id}/backups", Cancel: "discard the backup"},
+	{Name: model.OpRestoreData, Title: "restore of a VM, a disk or volumes", Route: "POST /v1/data-backups/{id}/restore",
+		Cancel: "stop it, unless it has begun to replace the original"},
 }
 
 // Named returns an operation's entry. One that is not registered, such as that of a later release, is treated like an update.

@@ -107,6 +107,7 @@ var rules = map[string]rule{
 	"orphan":          infrastructure,
 	"subnet":          {View: readers, Change: operator, Delete: operator},
 	"backup":          {View: readers, Use: owner, Delete: owner}, // it has all secrets of its cluster
+	"data-backup":     {View: readers, Use: owner, Delete: owner},
 	"deleted":         {View: readers, Change: writers, Use: owner, Delete: owner},
 	"webhook":         {View: owner | staff, Change: owner | operator, Delete: owner | operator},
 	"task":            {View: readers},

@@ -26,6 +26,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/restic"
 	"github.com/pleiad/pleiad/internal/server/localserver"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/kinds"
@@ -105,6 +106,8 @@ func Run(ctx context.Context, o Options) (err error) {
 		// Files without a record are deleted, so each installation has its own directory.
 		BackupDir: filepath.Join(o.DataDir, "backups", identity.control().ID), BackupLimit: int64(o.BackupLimitGB) << 30,
 		ChangesDir: filepath.Join(o.DataDir, "backups", "changes", identity.control().ID), TryPasswords: true,
+		ContentsDir: filepath.Join(o.DataDir, "backups", "contents"), Restic: restic.Paths(),
+		CompanyCAs: func() []byte { return files.company.Load().trustAnchors() },
 	})
 	writeToken := func(ctx context.Context) error {
 		return writeAdminToken(ctx, controller, filepath.Join(o.DataDir, localserver.TokenFile), name, o.Logger)

@@ -11,7 +11,7 @@ import (
 func nameEntity(tx *Tx, t *model.Task) {
 	named := []*schema{
 		Clusters.sch, VMs.sch, Disks.sch, Hosts.sch, Images.sch, Subnets.sch, Tenants.sch, Projects.sch, ResourceTickets.sch,
-		Flavors.sch, Zones.sch, WarmPools.sch, ClusterBackups.sch, Orphans.sch, Users.sch, ServiceAccounts.sch,
+		Flavors.sch, Zones.sch, WarmPools.sch, ClusterBackups.sch, DataBackups.sch, Orphans.sch, Users.sch, ServiceAccounts.sch,
 	}
 	for _, sch := range named {
 		st := tx.peek(sch, t.Entity.ID)

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -187,6 +188,13 @@ var (
 			"clusterId": func(d *model.Disk) []string { return []string{d.ClusterID} },
 			"former":    func(d *model.Disk) []string { return []string{d.Former.ID} },
 			"sourceId":  func(d *model.Disk) []string { return []string{d.SourceID} },
+			"job":       func(d *model.Disk) []string { return ifSet(cmp.Or(d.Scratch.JobID, d.HeldBy)) },
+			"handle": func(d *model.Disk) []string {
+				if d.Handle == "" {
+					return nil
+				}
+				return []string{Key(d.ClusterID, d.Handle)}
+			},
 			"volume": func(d *model.Disk) []string {
 				ids := []string{d.Volume}
 				for _, other := range []*model.DiskPlace{d.Moving, d.Left} {
@@ -420,3 +428,35 @@ var ClusterBackups = NewCollection("cluster-backups", Schema[model.ClusterBackup
 		},
 	},
 })
+
+// DataBackups are the backups of VMs, disks and volumes, without their files.
+var DataBackups = NewCollection("data-backups", Schema[model.DataBackup]{
+	ID: func(b *model.DataBackup) string { return b.ID },
+	Index: map[string]func(*model.DataBackup) []string{
+		"projectId":    func(b *model.DataBackup) []string { return []string{b.ProjectID} },
+		"ownerId":      func(b *model.DataBackup) []string { return []string{b.OwnerID()} },
+		"repositoryId": func(b *model.DataBackup) []string { return []string{b.RepositoryID} },
+		"manual": func(b *model.DataBackup) []string { // by project
+			if b.Scheduled || b.WithCluster {
+				return nil
+			}
+			return []string{b.ProjectID}
+		},
+	},
+})
+
+// DataRestores are the running restores of data backups and namespaces.
+var DataRestores = NewCollection("data-restores", Schema[model.DataRestore]{
+	ID: func(r *model.DataRestore) string { return r.ID },
+	Index: map[string]func(*model.DataRestore) []string{
+		"backupId":  func(r *model.DataRestore) []string { return []string{r.BackupID} },
+		"projectId": func(r *model.DataRestore) []string { return []string{r.ProjectID} },
+	},
+})
+
+func ifSet(value string) []string {
+	if value == "" {
+		return nil
+	}
+	return []string{value}
+}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -253,4 +254,35 @@ func TestCommandsNameTheLastBackup(t *testing.T) {
 	out = s.run(0, "cluster delete db --yes --delete-volumes", `run "pleiad cluster create --from-backup db-before-deletion-`)
 	_, undo, _ = strings.Cut(out, `run "pleiad `)
 	s.run(0, strings.TrimSuffix(undo, "\"\n"))
+}
+
+func TestFilesScheduleBackups(t *testing.T) {
+	describe := func(backups string) []string {
+		return []string{vm("box", "flavor: small"+backups), inProject("Disk", "data", "flavor: ssd, sizeGb: 1"+backups)}
+	}
+	s := siteWith(t, controltest.WithRestic)
+	s.write("base.yaml", string(must(os.ReadFile("testdata/base.yaml"))))
+	s.describe(describe(", backups: {intervalMinutes: 60}")...)
+	s.apply()
+
+	expect := func(want string) {
+		t.Helper()
+		for _, got := range []model.DataSchedule{all(s, store.VMs)[0].BackupSchedule, all(s, store.Disks)[0].BackupSchedule} {
+			if fmt.Sprint(got) != want {
+				t.Errorf("got the schedule %v, want %s", got, want)
+			}
+		}
+	}
+	expect("{60 0}")
+
+	s.describe(describe(", backups: {intervalMinutes: 120, keep: 3}")...)
+	s.apply("set the backup schedule", "60 -> 120")
+	expect("{120 3}")
+
+	s.describe(describe(", backups: {intervalMinutes: 1}")...)
+	s.run(1, "apply -f DIR --yes", "intervalMinutes")
+
+	s.describe(describe("")...)
+	s.apply("set the backup schedule")
+	expect("{0 0}")
 }

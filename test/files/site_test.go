@@ -51,8 +51,10 @@ func must[T any](v T, err error) T {
 }
 
 // emptySite has the unregistered hosts h1 and h2, and the files of some images.
-func emptySite(t *testing.T) *site {
-	s := &site{World: controltest.New(t, nil), dir: t.TempDir(), stdin: strings.NewReader("")}
+func emptySite(t *testing.T) *site { return siteWith(t, nil) }
+
+func siteWith(t *testing.T, configure func(*controltest.World)) *site {
+	s := &site{World: controltest.New(t, configure), dir: t.TempDir(), stdin: strings.NewReader("")}
 	s.Host("h1", 64*controltest.GiB, nil)
 	s.Host("h2", 64*controltest.GiB, nil)
 	c := s.Start().Controller

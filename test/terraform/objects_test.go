@@ -116,3 +116,18 @@ func TestViewerChangesNothing(t *testing.T) {
 		t.Errorf("got the state %s, want READY", got)
 	}
 }
+
+func TestBackupSchedule(t *testing.T) {
+	s := newSite(t, "base.tf", "others.tf")
+	s.Apply()
+
+	const size, schedule = "size_gb    = 1", "\nbackups = { interval_minutes = 60, keep = 3 }"
+	s.edit("others.tf", size, size+schedule)
+	s.Apply("set the backup schedule", "1 changed, 0 destroyed")
+	if got := must(store.Disks.Get(s.world.Store, s.idOf("data"))).BackupSchedule; got.IntervalMinutes != 60 || got.Keep != 3 {
+		t.Errorf("got the schedule %+v, want 3 hourly backups", got)
+	}
+
+	s.edit("others.tf", schedule, "")
+	s.Apply("set the backup schedule")
+}

@@ -45,7 +45,7 @@ func must[T any](v T, err error) T {
 // newSite has some files of testdata, and has not applied them.
 func newSite(t *testing.T, files ...string) *site {
 	t.Parallel()
-	s := &site{Workspace: tofutest.New(t, os.Getenv("PLEIAD_PROVIDER")), world: controltest.New(t, nil)}
+	s := &site{Workspace: tofutest.New(t, os.Getenv("PLEIAD_PROVIDER")), world: controltest.New(t, controltest.WithRestic)}
 	s.world.Host("h1", 64*controltest.GiB, nil)
 	c := s.world.Start().Controller
 	server := httptest.NewTLSServer(api.New(api.Config{

@@ -12,6 +12,7 @@ var extras = []string{
 	"AddOnPending", "ClientDir", "FlavorVM", "MachineDriver", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
 	"OptionBackup", "OptionUndo", "PrecedesDeletion", "StepLastBackup",
 
+	"OpBackUpData", "PartVolume", "ConsistencyUnused", "DataSchedule.IsOn", "DataSchedule.Kept",
 	"BackupSchedule.Interval", "BackupSchedule.Kept",
 	"Cluster.AddOn", "Cluster.LogRetention", "Cluster.NodeDiskGB", "Cluster.Pool",
 	"ChangePreview.LosesData",

@@ -52,6 +52,8 @@ type World struct {
 	Manager *sim.Manager // the driver "managed"
 	Nodes   *simnode.Nodes
 	Clock   *clock
+	// Restic turns data backups on.
+	Restic []string
 	// Repaired lets a test turn off a fault that it injected.
 	Repaired  atomic.Bool
 	hook      atomic.Pointer[func(context.Context, sim.Call, sim.Moment) error]
@@ -170,6 +172,7 @@ func (w *World) Config(replica string) control.Config {
 		Library: new(declared.Library), Images: w.Files, Identity: w.ID, NodeEndpoints: []string{"https://100.64.0.1:9443"},
 		Replica: replica, ReplicaName: "server " + replica, Logger: log, Clock: w.Clock.Now,
 		BackupDir: filepath.Join(w.backupDir, replica), ChangesDir: filepath.Join(w.backupDir, "changes", replica),
+		ContentsDir: w.ContentsDir(), Restic: w.Restic,
 	}
 }
 
@@ -436,3 +439,9 @@ func Refused(t testing.TB, err error, code model.Code) *model.Error {
 	}
 	return e
 }
+
+// ContentsDir returns the directory with the files of data backups.
+func (w *World) ContentsDir() string { return filepath.Join(w.backupDir, "contents") }
+
+// WithRestic turns data backups on, with the version that the packages have.
+func WithRestic(w *World) { w.Restic = []string{"/usr/local/lib/pleiad-test/restic-0.18.1"} }

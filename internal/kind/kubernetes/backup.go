@@ -62,7 +62,7 @@ func (k Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
 
 func volumesOf(vm *model.VM) (ids []string) {
 	for _, d := range vm.AttachedDisks {
-		if d.Kind == model.FlavorPersistentDisk {
+		if d.Kind == model.FlavorPersistentDisk && !d.Scratch {
 			ids = append(ids, d.ID)
 		}
 	}

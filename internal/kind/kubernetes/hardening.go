@@ -59,8 +59,13 @@ func hardenedAPIServer() component {
 	}
 }
 
+// SecretsKey returns the key with which a cluster encrypts its Secrets in etcd.
+func SecretsKey(secrets map[string]kind.Secret) [32]byte {
+	return sha256.Sum256([]byte(secrets[secretEncryption].Token))
+}
+
 func hardeningFiles(v *kind.View) []plan.File {
-	key := sha256.Sum256([]byte(v.Secrets[secretEncryption].Token))
+	key := SecretsKey(v.Secrets)
 	providers := []object{{"secretbox": object{"keys": []object{{"name": "pleiad", "secret": key[:]}}}}, {"identity": object{}}}
 	if !hardened(v) {
 		// The first provider writes, and older API servers can read only plain text.

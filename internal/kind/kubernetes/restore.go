@@ -37,6 +37,7 @@ var (
 	transientKeys = []string{
 		"leases/kube-system/", // the new control plane would wait for them to expire
 		"certificatesigningrequests/",
+		"resourcequotas/[^/]+/pleiad-restore$", // it keeps pods from starting while a volume is being restored
 	}
 	// identityKeys tie a cluster to its own CAs, addresses and disks. A copy creates its own.
 	identityKeys = []string{

@@ -132,6 +132,7 @@ func (w *watch) start() {
 	follow(w, store.WarmPools, "warm-pool")
 	follow(w, store.Clusters, "cluster", roles(func(c *model.Cluster) policy.Scope { return policy.Scope{Bindings: c.RoleBindings} }), creator)
 	follow(w, store.ClusterBackups, "backup")
+	follow(w, store.DataBackups, model.KindDataBackup)
 	follow(w, store.Deleted, "deleted")
 	follow(w, store.Disks, "persistent-disk")
 	follow(w, store.Tasks, "task")

@@ -30,7 +30,7 @@ func changeable(object any) []any {
 	case *model.Deployment:
 		return []any{o}
 	case *model.Disk:
-		return withSwitch(o.DeletionProtection, o.ID, o.CapacityGB, o.VMs, o.ClusterID, o.Protected)
+		return withSchedule(o.BackupSchedule, withSwitch(o.DeletionProtection, o.ID, o.CapacityGB, o.VMs, o.ClusterID, o.Protected))
 	case *model.Host:
 		values := []any{o.ID, o.State, o.Username, o.Fingerprint, o.Metadata, o.AvailabilityZone, o.TenantID, o.CPUOvercommit}
 		if len(o.Labels) > 0 {
@@ -54,7 +54,8 @@ func changeable(object any) []any {
 	case *model.User:
 		return []any{o.ID, o.Disabled, o.Password.Salt}
 	case *model.VM:
-		return withSwitch(o.DeletionProtection, o.ID, o.Flavor, o.Tags, o.Metadata, o.AttachedDisks, o.AttachedISOs, o.RoleBindings)
+		values := withSwitch(o.DeletionProtection, o.ID, o.Flavor, o.Tags, o.Metadata, o.AttachedDisks, o.AttachedISOs, o.RoleBindings)
+		return withSchedule(o.BackupSchedule, values)
 	case *model.WarmPool:
 		return []any{o.ID, o.Size}
 	}
@@ -65,6 +66,14 @@ func changeable(object any) []any {
 func withSwitch(on bool, values ...any) []any {
 	if on {
 		return append(values, on)
+	}
+	return values
+}
+
+// withSchedule is like withSwitch.
+func withSchedule(s model.DataSchedule, values []any) []any {
+	if s.IsOn() {
+		return append(values, s)
 	}
 	return values
 }

@@ -108,5 +108,8 @@ func (c *Core) Inherit(tx *store.Tx, cl *model.Cluster) (map[string]kind.Secret,
 	}
 	hidden.removeAddOns(cl, image)
 	_, err = k.PlanRestore(kind.View{Cluster: cl, Image: image}, b, hidden.Origin)
-	return hidden.Origin.Secrets, err
+	if err != nil {
+		return nil, err
+	}
+	return hidden.Origin.Secrets, c.Contents.Restore(tx, cl, b.ID, false)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
+	"github.com/pleiad/pleiad/internal/control/cluster/contents"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -27,6 +28,11 @@ func (c *Core) Surplus(cl *model.Cluster) (surplus []*model.ClusterBackup, _ err
 		return nil, err
 	}
 
+	withVolumes, err := contents.Needed(c.Store, cl.ID)
+	if err != nil {
+		return nil, err
+	}
+
 	counted := 0
 	for _, b := range all {
 		undoesRestore := b.Precedes == model.PrecedesRestore && c.Now()-b.CreatedTime < undoTime.Milliseconds()
@@ -35,7 +41,7 @@ func (c *Core) Surplus(cl *model.Cluster) (surplus []*model.ClusterBackup, _ err
 		}
 
 		counted++
-		if counted > cl.BackupSchedule.Kept() && !slices.Contains(needed, b) {
+		if counted > cl.BackupSchedule.Kept() && !slices.Contains(needed, b) && !slices.Contains(withVolumes, b.ID) {
 			surplus = append(surplus, b)
 		}
 	}
@@ -45,7 +51,7 @@ func (c *Core) Surplus(cl *model.Cluster) (surplus []*model.ClusterBackup, _ err
 func (r *Reconciler) prune(ctx context.Context, w *reconcile.Writer, cl *model.Cluster) error {
 	surplus, err := r.Surplus(cl)
 	for _, b := range surplus {
-		err = errors.Join(err, removeUnused(ctx, w, b.ID))
+		err = errors.Join(err, removeUnused(ctx, w, r.Contents, b.ID))
 	}
 	return err
 }
@@ -62,7 +68,7 @@ func (r *Reconciler) expire(ctx context.Context, w *reconcile.Writer, all []*mod
 		case b.ClusterDeletedTime == 0:
 			errs = append(errs, w.Update(ctx, func(tx *store.Tx) error { return r.noteDeletion(tx, b.ID) }))
 		case b.Scheduled && r.since(b.ClusterDeletedTime) >= model.KeptAfterDeletion:
-			errs = append(errs, removeUnused(ctx, w, b.ID))
+			errs = append(errs, removeUnused(ctx, w, r.Contents, b.ID))
 		}
 	}
 	return errors.Join(errs...)
@@ -87,7 +93,7 @@ func (r *Reconciler) noteDeletion(tx *store.Tx, id string) error {
 	return store.ClusterBackups.Put(tx, b)
 }
 
-func removeUnused(ctx context.Context, w tasks.Writer, id string) error {
-	err := w.Update(ctx, func(tx *store.Tx) error { return remove(tx, id) })
+func removeUnused(ctx context.Context, w tasks.Writer, volumes *contents.Core, id string) error {
+	err := w.Update(ctx, func(tx *store.Tx) error { return remove(tx, volumes, id, nil) })
 	return ignore(ignore(err, model.CodeStateError), model.CodeDeletionProtected)
 }

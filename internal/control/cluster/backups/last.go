@@ -180,6 +180,8 @@ func (c *Core) lastFailure(running *model.RunningBackup) *model.Error {
 	switch {
 	case c.Now() >= running.HoldsUntil:
 		return model.Errorf(model.CodeNodeNotReporting, "it did not end in time")
+	case running.SavesVolumes: // that work notices its own failures
+		return nil
 	case err != nil || vm.Deleting:
 		return model.Errorf(model.CodeNodeNotReporting, "the node that was taking it is gone")
 	case c.Clusters.Tracker.Silent(vm.ID, c.Now()) >= lastSilence.Milliseconds():

@@ -8,6 +8,8 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/contents"
+	"github.com/pleiad/pleiad/internal/control/cluster/databackups"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -47,8 +49,15 @@ type Core struct {
 	Files    *Files
 	Buckets  *buckets.Registry
 	Logs     *changelogs.Core
+	Contents *contents.Core
 	// Upgraded reports whether all servers have this release.
 	Upgraded func(context.Context) (bool, error)
+}
+
+// Include makes the backups of clusters include the contents of their volumes.
+func Include(c *Core, data *databackups.Core) {
+	c.Contents = &contents.Core{Core: data, ConcludeLast: c.concludeLast}
+	data.Ended = c.Contents.End
 }
 
 // Service carries out operations on backups, and serves their files to nodes and replicas.
@@ -75,7 +84,7 @@ func (s *Service) CreateBackup(ctx context.Context, clusterID string, spec model
 	if spec.Incremental && !d.Incremental {
 		return nil, model.Errorf(model.CodeUnsupported, "cluster %s cannot take incremental backups", cl.Name).WithAction("take a full one")
 	}
-	d.Incremental = spec.Incremental
+	d.Incremental, d.skipsVolumes = spec.Incremental, spec.SkipVolumes
 	b := d.backup
 	b.Name, b.DeletionProtection = cmp.Or(spec.Name, b.Name), spec.DeletionProtection
 	task := s.NewTask(opCreate, model.Entity{ID: b.ID, Kind: noun}, opCreate)
@@ -121,7 +130,7 @@ func (s *Service) DeleteBackup(ctx context.Context, id string) (*model.Task, err
 		if b.State == model.StateCreating {
 			err = s.fail(tx, id, model.Errorf(model.CodeConcurrentTask, "backup %s was deleted before it was complete", b.Name))
 		} else {
-			err = remove(tx, id)
+			err = remove(tx, s.Contents, id, model.Errorf(model.CodeTaskCanceled, "backup %s was deleted", b.Name))
 		}
 		if err != nil {
 			return err
@@ -151,12 +160,17 @@ func (s *Service) DiscardBackup(ctx context.Context, id string) (*model.Task, er
 		if err := tasks.SetProject(tx, task, b.ProjectID); err != nil {
 			return err
 		}
-		if err := s.concludeLast(tx, cl, b, model.Errorf(model.CodeTaskCanceled, "backup %s was canceled", b.Name)); err != nil {
+		canceled := model.Errorf(model.CodeTaskCanceled, "backup %s was canceled", b.Name)
+		if b.State == model.StateReady { // only its volumes were left
+			return errors.Join(store.Tasks.Put(tx, task), remove(tx, s.Contents, id, canceled))
+		}
+
+		if err := s.concludeLast(tx, cl, b, canceled); err != nil {
 			return err
 		}
 
 		cl.Backup = nil
-		return errors.Join(store.Tasks.Put(tx, task), store.Clusters.Put(tx, cl), remove(tx, id))
+		return errors.Join(store.Tasks.Put(tx, task), store.Clusters.Put(tx, cl), remove(tx, s.Contents, id, nil))
 	})
 }
 

@@ -149,7 +149,7 @@ func (r *Reconciler) schedule(ctx context.Context, w *reconcile.Writer, cl *mode
 	if err != nil {
 		return r.report(ctx, w, cl.ID, "", err)
 	}
-	d.backup.Scheduled = true
+	d.backup.Scheduled, d.skipsVolumes = true, cl.BackupSchedule.SkipVolumes
 	return w.Update(ctx, func(tx *store.Tx) error { return r.begin(tx, d) })
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
+	"github.com/pleiad/pleiad/internal/control/cluster/contents"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -26,7 +27,8 @@ type draft struct {
 	backup *model.ClusterBackup
 	hidden *secret
 	// taskID is empty for a scheduled backup.
-	taskID string
+	taskID       string
+	skipsVolumes bool
 }
 
 // plan returns a new backup of a cluster.
@@ -132,7 +134,7 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 			return model.Errorf(model.CodeConcurrentTask, "backup %s of cluster %s is still running", running.Name, cl.Name).
 				WithAction("wait for it, or cancel it with 'pleiad cluster backup delete %s'", running.ID)
 		}
-		if err := remove(tx, running.ID); err != nil {
+		if err := remove(tx, c.Contents, running.ID, nil); err != nil {
 			return err
 		}
 	}
@@ -146,7 +148,7 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 			return err
 		}
 	}
-	cl.Backup = &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, BaseID: b.BaseID}
+	cl.Backup = &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, BaseID: b.BaseID, SkipsVolumes: d.skipsVolumes}
 	if !b.Scheduled {
 		cl.Backup.TaskID, cl.Backup.HoldsUntil = d.taskID, c.Now()+holdLimit.Milliseconds()
 	}
@@ -156,17 +158,26 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 // fail deletes a backup, unless it is no longer running.
 func (c *Core) fail(tx *store.Tx, id string, cause *model.Error) error {
 	b, err := store.ClusterBackups.Get(tx, id)
-	if err != nil || b.State != model.StateCreating {
+	if err != nil {
 		return store.IgnoreNotFound(err)
 	}
-	return errors.Join(remove(tx, id), c.end(tx, b, cause))
+	if b.State != model.StateCreating {
+		return c.Contents.Abort(tx, id, cause)
+	}
+	return errors.Join(remove(tx, c.Contents, id, nil), c.end(tx, b, cause))
 }
 
 // end records the outcome of a backup in its task and its cluster. A nil cause means success.
 func (c *Core) end(tx *store.Tx, b *model.ClusterBackup, cause *model.Error) error {
-	if err := c.EndOpen(tx, b.ID, opCreate, cause); err != nil {
+	err := c.ChangeOpen(tx, b.ID, opCreate, func(t *model.Task) {
+		if !tasks.HasOpenStep(t, model.OpBackUpData) { // otherwise its volumes end it
+			tasks.End(t, cause, c.Now())
+		}
+	})
+	if err != nil {
 		return err
 	}
+
 	cl, err := store.Clusters.Get(tx, b.ClusterID)
 	if err != nil {
 		return store.IgnoreNotFound(err)
@@ -200,7 +211,8 @@ func (c *Core) setCondition(cl *model.Cluster, status, reason, message string) {
 }
 
 // remove deletes a backup's records. The error is StateError while a restore or another backup needs them.
-func remove(tx *store.Tx, id string) error {
+// why is nil unless a user has asked.
+func remove(tx *store.Tx, volumes *contents.Core, id string, why *model.Error) error {
 	b, err := store.ClusterBackups.Get(tx, id)
 	if err != nil {
 		return store.IgnoreNotFound(err)
@@ -218,6 +230,9 @@ func remove(tx *store.Tx, id string) error {
 	if len(users) > 0 {
 		return model.Errorf(model.CodeStateError, "cluster %s is being restored from this backup", users[0].Name).
 			WithAction("%s", tasks.UntilReady(users[0]))
+	}
+	if err := volumes.Delete(tx, id, why); err != nil {
+		return err
 	}
 	return errors.Join(store.ClusterBackups.Delete(tx, id), store.IgnoreNotFound(Secrets.Delete(tx, id)), buckets.Discard(tx, b.BucketID, folderOf(b)))
 }

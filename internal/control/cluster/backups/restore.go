@@ -34,6 +34,8 @@ type restoration struct {
 	view    kind.View
 	// backsUp is set if a last backup comes first.
 	backsUp bool
+	// replacesVolumes is set if the volumes that still exist get their contents from the backup too.
+	replacesVolumes bool
 }
 
 // planner is kind.Restorer.PlanRestore or kind.Recoverer.PlanRebuild.
@@ -45,7 +47,13 @@ func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, o
 		return nil, err
 	}
 
-	r.backsUp = !op.SkipLastBackup
+	r.backsUp, r.replacesVolumes = !op.SkipLastBackup, op.ReplaceVolumes
+	if op.ReplaceVolumes {
+		if err := c.Contents.Check(ctx, r.backup); err != nil {
+			return nil, err
+		}
+	}
+
 	return c.startRestore(ctx, w, r, model.OpRestore, why)
 }
 
@@ -110,7 +118,10 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 
 		r.running.StartedTime, now.Restore = c.Now(), r.running
 		r.hidden.removeAddOns(now, v.Image)
-		return c.takeOver(tx, now, task, urgent)
+		if now.AwaitsLastBackup() && !now.Backup.SavesVolumes && now.Backup.TaskID == "" {
+			now.Backup.SkipsVolumes = !r.replacesVolumes
+		}
+		return c.takeOver(tx, now, task, r.replacesVolumes, urgent)
 	}
 	if !r.running.Rebuilds() {
 		return task, w.Update(ctx, func(tx *store.Tx) error {
@@ -193,7 +204,7 @@ func (c *Core) restoreTask(cl *model.Cluster, operation, firstStep string) (*mod
 }
 
 // takeOver makes a restore the cluster's task.
-func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task, urgent bool) error {
+func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task, replacesVolumes, urgent bool) error {
 	b, _, err := completed(tx, cl.ProjectID, cl.Restore.BackupID)
 	if err != nil {
 		return err
@@ -209,6 +220,10 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task, urgen
 	}
 
 	task.Steps[0].Warnings = slices.Concat(task.Steps[0].Warnings, warnings, gone)
+	if err := c.Contents.Restore(tx, cl, b.ID, replacesVolumes); err != nil {
+		return err
+	}
+
 	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
 	return c.supersede(tx, cl, task, "the cluster is being restored from backup "+b.Name)
 }
@@ -222,8 +237,15 @@ func (c *Core) supersede(tx *store.Tx, cl *model.Cluster, task *model.Task, why 
 
 	if running := cl.Backup; running != nil && !tasks.HasOpenStep(task, model.StepLastBackup) {
 		cl.Backup = nil
+		if running.SavesVolumes { // that finishes by itself
+			return store.Tasks.Put(tx, task)
+		}
+
 		canceled := model.Errorf(model.CodeConcurrentTask, "%s", why).With("task", task.ID)
-		if err := errors.Join(remove(tx, running.BackupID), c.EndOpen(tx, running.BackupID, opCreate, canceled)); err != nil {
+		if err := remove(tx, c.Contents, running.BackupID, nil); err != nil {
+			return err
+		}
+		if err := c.EndOpen(tx, running.BackupID, opCreate, canceled); err != nil {
 			return err
 		}
 	}

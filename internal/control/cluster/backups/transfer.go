@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/store"
@@ -39,14 +40,28 @@ func toldToDownload(r store.Reader, nodeID, id string) (bool, error) {
 
 // ExportBackup writes a backup for its owner or for another replica.
 func (s *Service) ExportBackup(ctx context.Context, id string, w io.Writer) error {
-	b, err := store.Lookup(s.Store, store.ClusterBackups, id, model.CodeBackupNotFound)
+	return s.Files.Export(ctx, id, w)
+}
+
+// OriginOf returns what a backup knows of its cluster.
+func (f *Files) OriginOf(id string) (kind.Origin, error) {
+	hidden, err := store.Lookup(f.Store, Secrets, id, model.CodeBackupNotFound)
+	if err != nil {
+		return kind.Origin{}, err
+	}
+	return hidden.Origin, nil
+}
+
+// Export writes the file of a complete backup.
+func (f *Files) Export(ctx context.Context, id string, w io.Writer) error {
+	b, err := store.Lookup(f.Store, store.ClusterBackups, id, model.CodeBackupNotFound)
 	if err != nil {
 		return err
 	}
 	if b.State != model.StateReady {
 		return stillRunning(b)
 	}
-	return s.Buckets.Conceal(s.Files.read(ctx, b, w))
+	return f.buckets.Conceal(f.read(ctx, b, w))
 }
 
 func nodeOf(r store.Reader, id string) (*model.VM, *model.Cluster, error) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/cluster/contents"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -105,7 +106,13 @@ func (s *Service) complete(ctx context.Context, nodeID string, stored *model.Clu
 		if b.BucketID == "" {
 			b.Replicas = []string{s.Files.replica}
 		}
-		return errors.Join(store.ClusterBackups.Put(tx, b), s.end(tx, b, nil))
+		if err := store.ClusterBackups.Put(tx, b); err != nil {
+			return err
+		}
+		if waits, err := s.Contents.Begin(tx, b); err != nil || waits {
+			return err
+		}
+		return s.end(tx, b, nil)
 	})
 	if err == nil {
 		s.displace(ctx, displaced)
@@ -123,8 +130,12 @@ func (s *Service) complete(ctx context.Context, nodeID string, stored *model.Clu
 // finds them again.
 func (s *Service) displace(ctx context.Context, displaced []*model.ClusterBackup) {
 	for _, b := range displaced {
+		if needed, _ := contents.Needed(s.Store, b.ClusterID); slices.Contains(needed, b.ID) {
+			continue
+		}
+
 		s.Log.Info("deleting a scheduled backup to make room", "cluster", b.ClusterID, "backup", b.ID)
-		if err := removeUnused(ctx, s.Writer, b.ID); err != nil {
+		if err := removeUnused(ctx, s.Writer, s.Contents, b.ID); err != nil {
 			s.Log.Warn("cannot delete a backup", "backup", b.ID, "error", err)
 		}
 	}

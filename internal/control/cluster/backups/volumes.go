@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
+	"github.com/pleiad/pleiad/internal/control/cluster/contents"
+	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -45,7 +47,7 @@ func (c *Core) TakeBackVolumes(tx *store.Tx, cl *model.Cluster, b *model.Cluster
 		if err != nil {
 			return nil, err
 		}
-		if !has {
+		if !has && !contents.Has(tx, b.ID, id) {
 			gone = append(gone, claims[id])
 		}
 	}
@@ -83,7 +85,9 @@ func (c *Core) claimsIn(tx *store.Tx, b *model.ClusterBackup) (map[string]string
 // takeBack reports whether a cluster has a volume in the end. ownerID is the cluster that had it. An error about quota changes nothing.
 func (c *Core) takeBack(tx *store.Tx, cl *model.Cluster, ownerID, id string) (bool, error) {
 	d, err := store.Disks.Get(tx, id)
-	switch {
+	switch standIn, _ := volumes.Find(tx, cl.ID, id); { // nil if there is none
+	case standIn != nil && standIn.ID != id:
+		return true, nil
 	case err == nil && d.Deleting && d.Undo.IsSet():
 		return false, model.Errorf(model.CodeConcurrentTask, "volume %s is being deleted", d.Name).WithAction("try again in a moment")
 	case !errors.Is(err, store.ErrNotFound):
@@ -106,10 +110,10 @@ func (c *Core) takeBack(tx *store.Tx, cl *model.Cluster, ownerID, id string) (bo
 // newerVolumes warns of the volumes whose claims a backup does not have. They stay with the cluster,
 // because restoring a later backup brings their claims back.
 func newerVolumes(r store.Reader, b *model.ClusterBackup) ([]model.Error, error) {
-	volumes, _, err := store.Disks.List(r, store.Query{Index: "clusterId", Value: b.ClusterID})
+	all, _, err := store.Disks.List(r, store.Query{Index: "clusterId", Value: b.ClusterID})
 	var names []string
-	for _, d := range volumes {
-		if d.ID > b.ID && !d.Deleting && !d.IsDataDisk() { // ids grow with time
+	for _, d := range all {
+		if d.VolumeID() > b.ID && !d.Deleting && !d.IsDataDisk() { // ids grow with time
 			names = append(names, fmt.Sprintf("%s (%s)", d.ID, cmp.Or(d.Claim, d.Name)))
 		}
 	}

@@ -48,8 +48,8 @@ func (a *assessment) deletion(cl *model.Cluster) {
 			a.note("The project keeps %s.", amount(disks, noun))
 		}
 
-		if noun == volume && len(disks) > 0 {
-			a.note("No backup has the contents of volumes.")
+		if noun == volume {
+			noteUnsaved(a, disks)
 		}
 	}
 }

@@ -46,6 +46,9 @@ func amount(all []*model.Disk, noun string) string {
 }
 
 func (a *assessment) disk(was, now *model.Disk) {
+	if now != nil {
+		dataSchedule(a, was.ID, was.BackupSchedule, now.BackupSchedule)
+	}
 	if was.Deleting || was.Blank || now != nil && !now.Deleting {
 		return
 	}
@@ -54,7 +57,7 @@ func (a *assessment) disk(was, now *model.Disk) {
 	defer noteUndo(a, cmp.Or(now, was).Undo)
 	if was.Claim != "" {
 		a.loseData(one(was.Meta), "%s %s (%d GB), which has the data of %s", nounOf(was), was.Name, was.CapacityGB, was.Claim)
-		if isVolume := strings.Count(was.Claim, "/") == 2; isVolume {
+		if isVolume := strings.Count(was.Claim, "/") == 2; !noteSaved(a, was.ProjectID, was.ID) && isVolume {
 			a.note("No backup has its contents, so a restored cluster would miss this volume.")
 		}
 		return
@@ -62,15 +65,18 @@ func (a *assessment) disk(was, now *model.Disk) {
 
 	a.loseData(one(was.Meta), "%s %s (%d GB)", nounOf(was), was.Name, was.CapacityGB)
 	copies := find(a, store.Disks, "sourceId", was.ID, func(d *model.Disk) bool { return !d.Deleting })
-	if len(copies) == 0 {
-		a.note("It has no backup and no copy.")
-	} else {
+	if isSaved := noteSaved(a, was.ProjectID, was.ID); len(copies) > 0 {
 		a.note("Its snapshots and clones stay: %s.", ofDisks(copies))
+	} else if !isSaved {
+		a.note("It has no backup and no copy.")
 	}
 }
 
 // vm leaves nodes to their clusters.
 func (a *assessment) vm(was, now *model.VM) {
+	if now != nil {
+		dataSchedule(a, was.ID, was.BackupSchedule, now.BackupSchedule)
+	}
 	if was.ClusterID != "" || was.Spare || was.Deleting || now != nil && !now.Deleting {
 		return
 	}
@@ -84,7 +90,9 @@ func (a *assessment) vm(was, now *model.VM) {
 
 	a.in(was.ProjectID)
 	a.loseData(one(was.Meta), "VM %s with %s: %s", was.Name, model.Count(len(own.names), disk), own)
-	a.note("It has no backup.")
+	if !noteSaved(a, was.ProjectID, was.ID) {
+		a.note("It has no backup.")
+	}
 	noteUndo(a, cmp.Or(now, was).Undo)
 }
 

@@ -64,12 +64,19 @@ func (a *assessment) run() {
 	each(a, store.Orphans, a.orphan)
 	each(a, store.Hosts, a.host)
 	each(a, store.ClusterBackups, a.backup)
+	each(a, store.DataBackups, func(was, now *model.DataBackup) { dataBackup(a, was, now) })
 	each(a, store.Images, a.image)
 	each(a, store.Flavors, a.flavor)
 	each(a, store.Zones, a.zone)
 	each(a, store.Projects, a.project)
 	each(a, store.Tenants, a.tenant)
 	a.backupLimit()
+
+	for _, id := range store.DataRestores.Created(a.tx) {
+		if r, err := store.DataRestores.Get(a.tx, id); a.check(err) {
+			dataRestore(a, r)
+		}
+	}
 
 	for _, id := range store.Tasks.Created(a.tx) {
 		t, err := store.Tasks.Get(a.tx, id)

@@ -44,7 +44,7 @@ func (s *Service) List(cl *model.Cluster) ([]model.Volume, error) {
 }
 
 func (s *Service) get(cl *model.Cluster, id string) (model.Volume, error) {
-	d, err := disks.Owned(s.Store, cl.ID, id)
+	d, err := Find(s.Store, cl.ID, id)
 	if err != nil {
 		return model.Volume{}, err
 	}
@@ -52,7 +52,8 @@ func (s *Service) get(cl *model.Cluster, id string) (model.Volume, error) {
 }
 
 func (s *Service) present(d *model.Disk) model.Volume {
-	out := model.Volume{ID: d.ID, CreatedTime: d.CreatedTime, CapacityGB: cmp.Or(d.GrowingFromGB, d.CapacityGB), Snapshot: d.Snapshot, SourceID: d.SourceID}
+	out := model.Volume{ID: d.VolumeID(), CreatedTime: d.CreatedTime, Snapshot: d.Snapshot, SourceID: d.SourceID}
+	out.CapacityGB = cmp.Or(d.GrowingFromGB, d.CapacityGB)
 	for _, id := range d.VMs {
 		if v, err := store.VMs.Get(s.Store, id); err == nil {
 			if at := v.Persistent(d.ID); at != nil && at.State == model.DiskAttached {
@@ -105,7 +106,7 @@ func (s *Service) beginCreate(ctx context.Context, cl *model.Cluster, spec model
 		d.Claim = cl.Name + "/" + spec.Claim
 	}
 	if spec.SourceID != "" || spec.Snapshot {
-		source, err := disks.Owned(s.Store, cl.ID, spec.SourceID)
+		source, err := Find(s.Store, cl.ID, spec.SourceID)
 		if err != nil {
 			return nil, err
 		}
@@ -178,14 +179,14 @@ func (s *Service) disksMove(fromID, toID string) bool {
 
 // Delete deletes a detached volume or a snapshot.
 func (s *Service) Delete(ctx context.Context, cl *model.Cluster, id string) error {
-	d, err := disks.Owned(s.Store, cl.ID, id)
+	d, err := Find(s.Store, cl.ID, id)
 	if err == nil && !d.Deleting {
-		_, err = s.Disks.Delete(ctx, cl.ID, id)
+		_, err = s.Disks.Delete(ctx, cl.ID, d.ID)
 	}
 	if err != nil {
 		return err
 	}
-	_, err = tasks.Await(ctx, s.Store, store.Disks, id, tasks.UntilGone)
+	_, err = tasks.Await(ctx, s.Store, store.Disks, d.ID, tasks.UntilGone)
 	return err
 }
 
@@ -197,7 +198,9 @@ func (s *Service) Resize(ctx context.Context, cl *model.Cluster, id string, op m
 	if v, err := s.get(cl, id); err != nil || v.CapacityGB >= op.CapacityGB {
 		return v, err
 	}
-	if err := tasks.Run(ctx, s.Store, func() (*model.Task, error) { return s.Disks.Resize(ctx, cl.ID, id, op.CapacityGB) }); err != nil {
+	if err := tasks.Run(ctx, s.Store, func() (*model.Task, error) {
+		return s.Disks.Resize(ctx, cl.ID, diskID(s.Store, cl.ID, id), op.CapacityGB)
+	}); err != nil {
 		return model.Volume{}, err
 	}
 	return s.get(cl, id)
@@ -216,7 +219,7 @@ func (s *Service) Attach(ctx context.Context, cl *model.Cluster, id string, to m
 		if err != nil {
 			return nil, err
 		}
-		return s.VMs.Attach(ctx, cl.ID, nodes[0].ID, model.VMDiskOperation{DiskID: id, Arguments: map[string]string{"path": mountDir + id}})
+		return s.VMs.Attach(ctx, cl.ID, nodes[0].ID, Attachment(diskID(s.Store, cl.ID, id)))
 	})
 	if err != nil {
 		return model.Volume{}, err
@@ -227,7 +230,7 @@ func (s *Service) Attach(ctx context.Context, cl *model.Cluster, id string, to m
 // Detach detaches a volume if the named node has it, or from any node if none is named.
 func (s *Service) Detach(ctx context.Context, cl *model.Cluster, id string, from model.VolumeAttachment) (model.Volume, error) {
 	err := tasks.Run(ctx, s.Store, func() (*model.Task, error) {
-		d, err := disks.Owned(s.Store, cl.ID, id)
+		d, err := Find(s.Store, cl.ID, id)
 		if err != nil || len(d.VMs) == 0 {
 			return nil, err
 		}
@@ -239,7 +242,7 @@ func (s *Service) Detach(ctx context.Context, cl *model.Cluster, id string, from
 			_, err := tasks.Await(ctx, s.Store, store.VMs, v.ID, tasks.UntilGone)
 			return nil, err
 		}
-		return s.VMs.Detach(ctx, cl.ID, v.ID, id)
+		return s.VMs.Detach(ctx, cl.ID, v.ID, d.ID)
 	})
 	if err != nil {
 		return model.Volume{}, err

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -36,11 +37,18 @@ func init() {
 		},
 		update: func(_ View, _ *model.Disk, want *manifest.Disk, changed manifest.Differences) (*Operation, error) {
 			spec, covered := manifest.CarryChanged[model.DiskResizeOperation](want, changed)
-			return cmp.Or(protection(want.DeletionProtection, changed), post("/resize", spec).says("enlarge the disk").removing(covered)), nil
+			resize := post("/resize", spec).says("enlarge the disk").removing(covered)
+			return cmp.Or(protection(want.DeletionProtection, changed), dataSchedule(want.BackupSchedule, changed), resize), nil
 		},
 		remove: func(*model.Disk, *manifest.Disk) *Operation { return deletion(model.EffectDataLoss, "delete the disk") },
 		fault:  func(d *model.Disk) (string, *Operation) { return faultIf(d.State == model.DiskError, d.Error), nil },
 	}
+}
+
+// dataSchedule returns the request for the schedule of a VM or a disk, or nil if that has not changed.
+func dataSchedule(want *model.DataSchedule, changed manifest.Differences) *Operation {
+	schedule := cmp.Or(want, &model.DataSchedule{})
+	return request(http.MethodPut, "/backup_schedule", schedule).says("set the backup schedule").removing(changed.In("backups"))
 }
 
 func faultIf(failed bool, cause *model.Error) string {

@@ -125,6 +125,7 @@ func updateVM(v View, vm *model.VM, want *manifest.VM, changed manifest.Differen
 	}
 	return cmp.Or(
 		protection(want.DeletionProtection, changed),
+		dataSchedule(want.BackupSchedule, changed),
 		post("/set_metadata", model.VMMetadata{Metadata: want.Metadata}).says("set the metadata").removing(changed.In("metadata")),
 		resize.removing(changed.In("flavor")),
 		changeDisks(v, vm, want, changed),

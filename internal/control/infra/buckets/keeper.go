@@ -26,6 +26,8 @@ type Keeper struct {
 	*Registry
 	// HasLogs reports whether a bucket has change logs.
 	HasLogs func(bucketID string) (bool, error)
+	// HasRepositories reports whether it has data backups.
+	HasRepositories func(bucketID string) (bool, error)
 }
 
 // Name implements reconcile.Noun.
@@ -51,6 +53,11 @@ func (Keeper) Watch(w *reconcile.Waker) {
 			w.Wake(e.New.BucketID)
 		}
 	})
+	reconcile.Follow(w, store.DataBackups, func(e store.Event[model.DataBackup]) {
+		if e.Old != nil && e.New != nil && e.Old.State != e.New.State && e.New.BucketID != "" {
+			w.Wake(e.New.BucketID)
+		}
+	})
 }
 
 // Reconcile implements reconcile.Noun.
@@ -70,6 +77,16 @@ func (k Keeper) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (
 	case b.Former:
 		return otherwise, nil
 	}
+	data, _, err := store.DataBackups.List(k.Store, store.Query{})
+	if err != nil {
+		return 0, err
+	}
+	for _, d := range data {
+		if d.BucketID == id {
+			held = append(held, &model.ClusterBackup{State: d.State, Scheduled: d.Scheduled, ReceivedTime: d.CompletedTime})
+		}
+	}
+
 	now := k.Clock()
 	if wait := nextSave(b.SavedTime, held).Sub(now); wait > 0 {
 		return wait, nil
@@ -112,8 +129,10 @@ func noteSaved(tx *store.Tx, id string, started time.Time, failure error) error 
 
 // forget deletes the keys of a former bucket without backups, unless other work still needs them.
 func (k Keeper) forget(ctx context.Context, w *reconcile.Writer, id string) error {
-	if used, err := k.HasLogs(id); err != nil || used {
-		return err
+	for _, has := range []func(string) (bool, error){k.HasLogs, k.HasRepositories} {
+		if used, err := has(id); err != nil || used {
+			return err
+		}
 	}
 	return w.Update(ctx, func(tx *store.Tx) error {
 		if n, err := discarded.Count(tx, store.Query{Index: "bucketId", Value: id}); err != nil || n > 0 {

@@ -22,6 +22,8 @@ func VolumeFlavor() model.FlavorCreateSpec {
 func Owned(r store.Reader, clusterID, id string) (*model.Disk, error) {
 	d, err := store.Lookup(r, store.Disks, id, model.CodeDiskNotFound)
 	switch {
+	case err == nil && d.IsScratch():
+		return nil, scratchError(d)
 	case err == nil && d.ClusterID == clusterID && !d.IsDataDisk():
 		return d, nil
 	case clusterID != "" && (err == nil || errors.Is(err, model.ErrorOf(model.CodeDiskNotFound))):
@@ -35,9 +37,9 @@ func Owned(r store.Reader, clusterID, id string) (*model.Disk, error) {
 		With("id", id).With("clusterId", d.ClusterID).WithAction("change its claim in the cluster, or take it back with 'pleiad disk unassign DISK'")
 }
 
-// OwnedFor is like Owned for the cluster of a VM, but also returns the VM's own data disk.
+// OwnedFor is like Owned for the cluster of a VM, but also returns the VM's own data disk, and the scratch disks for its cluster.
 func OwnedFor(r store.Reader, v *model.VM, id string) (*model.Disk, error) {
-	if d, err := store.Disks.Get(r, id); err == nil && d.NodeID == v.ID {
+	if d, err := store.Disks.Get(r, id); err == nil && (d.NodeID == v.ID || d.Scratch.IsFor(v)) {
 		return d, nil
 	}
 	return Owned(r, v.ClusterID, id)
@@ -61,13 +63,21 @@ func (s *Service) AssignDisk(ctx context.Context, id string, op model.DiskAssign
 		if d.IsDataDisk() {
 			return dataDiskError(d)
 		}
+		if d.IsScratch() {
+			return scratchError(d)
+		}
+		if d.HeldBy != "" {
+			return busy(d, "backed up or restored")
+		}
 		if len(d.VMs) > 0 {
 			return StateError(d, opAssign, "it is in use").With("vm", d.VMs[0]).WithAction("detach it, or stop the pods that use it")
 		}
 		if err := TakeBack(tx, d); err != nil {
 			return err
 		}
-		d.ClusterID = op.ClusterID
+		if d.ClusterID != op.ClusterID {
+			d.ClusterID, d.Handle = op.ClusterID, ""
+		}
 		if err := checkCluster(tx, d); err != nil {
 			return err
 		}

@@ -51,7 +51,7 @@ func (s *Service) Create(ctx context.Context, d *model.Disk, where placement.Nod
 	if err != nil {
 		return nil, err
 	}
-	cost, err := costOf(s.Store, d.Flavor, d.CapacityGB)
+	cost, err := Cost(s.Store, d)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (s *Service) Create(ctx context.Context, d *model.Disk, where placement.Nod
 	request := placement.Request{Tenant: placement.Tenant{ID: p.TenantID}, Nodes: []placement.Node{where}}
 	return task, s.Ledger.Place(ctx, request, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			if err := s.reserve(tx, *d, places); err != nil {
+			if err := s.reserve(tx, *d, places); err != nil || d.IsScratch() {
 				return err
 			}
 
@@ -108,7 +108,7 @@ func charge(tx *store.Tx, d *model.Disk) error {
 		return err
 	}
 
-	cost, err := costOf(tx, d.Flavor, d.CapacityGB)
+	cost, err := Cost(tx, d)
 	if err != nil {
 		return err
 	}
@@ -118,6 +118,14 @@ func charge(tx *store.Tx, d *model.Disk) error {
 	d.Cost = cost.Lines()
 
 	return store.Projects.Put(tx, p)
+}
+
+// Cost returns the quota that a disk takes.
+func Cost(r store.Reader, d *model.Disk) (quota.Set, error) {
+	if d.Scratch.Free {
+		return quota.Set{}, nil
+	}
+	return costOf(r, d.Flavor, d.CapacityGB)
 }
 
 func costOf(r store.Reader, flavor string, capacityGB int) (quota.Set, error) {
@@ -137,6 +145,8 @@ func checkSource(tx *store.Tx, d *model.Disk) error {
 	switch {
 	case err != nil:
 		return err
+	case source.IsScratch():
+		return scratchError(source)
 	case source.HostID != d.HostID:
 		return busy(source, "moved")
 	case d.CapacityGB < source.CapacityGB:

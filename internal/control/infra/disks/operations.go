@@ -113,12 +113,14 @@ func checkSteady(d *model.Disk, operation string) error {
 		return busy(d, "moved")
 	case d.GrowingFromGB > 0:
 		return busy(d, "enlarged")
+	case d.HeldBy != "":
+		return busy(d, "backed up or restored")
 	}
 	return nil
 }
 
-func checkNotCopied(tx *store.Tx, d *model.Disk) error {
-	copies, _, err := store.Disks.List(tx, store.Query{Index: "sourceId", Value: d.ID})
+func checkNotCopied(r store.Reader, d *model.Disk) error {
+	copies, _, err := store.Disks.List(r, store.Query{Index: "sourceId", Value: d.ID})
 	if slices.ContainsFunc(copies, func(c *model.Disk) bool { return c.State == model.DiskCreating && !c.Deleting }) {
 		return busy(d, "copied")
 	}

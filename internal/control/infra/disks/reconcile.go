@@ -75,6 +75,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		err = r.delete(ctx, w, d)
 	case (d.State == model.DiskCreating || d.GrowingFromGB > 0) && ledger.AwaitsPurge(r.Store, d.HostID, d.Datastore):
 		return ledger.RoomInterval, nil
+	case d.State == model.DiskCreating && d.Scratch.Imported:
 	case d.State == model.DiskCreating:
 		err = r.create(ctx, w, d)
 	case d.GrowingFromGB > 0:
@@ -105,7 +106,9 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, d *model.D
 	if !hosts.IsRefused(err) && r.Now()-d.CreatedTime <= hosts.CreateDeadline.Milliseconds() {
 		return errors.Join(err, r.setCondition(ctx, w, d.ID, "Created", cause))
 	}
-	r.Log.Error("cannot create disk", "disk", d.ID, "host", d.Host, "error", err)
+	if !d.IsScratch() { // a backup tries whether the host can copy a volume that is in use
+		r.Log.Error("cannot create disk", "disk", d.ID, "host", d.Host, "error", err)
+	}
 	return r.change(context.WithoutCancel(ctx), w, d.ID, func(tx *store.Tx, d *model.Disk) error {
 		d.State, d.Error = model.DiskError, cause
 		return r.EndOpen(tx, d.ID, opCreate, cause)

@@ -21,6 +21,7 @@ func keep(tx *store.Tx, d *model.Disk) error {
 	listed := model.Deleted{ProjectID: d.ProjectID, Claim: d.Claim, Owners: d.FormerOwners}
 	kept := *d
 	kept.Deleting, kept.Undo, kept.Conditions, kept.SetAsideUntil = false, model.Undo{}, nil, 0
+	kept.HeldBy, kept.Scratch = "", model.Scratch{}
 	kept.Left = nil // nothing refers to it any more, so a sweep removes it
 
 	return undo.Keep(tx, &model.Remains{ID: d.ID, Name: d.Name, Undo: d.Undo, Disk: &kept}, listed)

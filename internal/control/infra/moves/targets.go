@@ -18,7 +18,7 @@ func requestsFor(r store.Reader, v *model.VM, source *model.Host) ([]placement.R
 	if err != nil {
 		return nil, err
 	}
-	needs, err := needsOf(r, v)
+	needs, err := NeedsOf(r, v)
 	if err != nil {
 		return nil, err
 	}
@@ -71,8 +71,8 @@ func targetsOf(r store.Reader, v *model.VM, source *model.Host) (map[cost][]stri
 	return targets, err
 }
 
-// needsOf returns what a VM requires of any host. Affinities to a host, a datastore or a disk only chose its first one.
-func needsOf(r store.Reader, v *model.VM) (placement.Node, error) {
+// NeedsOf returns what a VM requires of any other host. Affinities to a host, a datastore or a disk only chose its first one.
+func NeedsOf(r store.Reader, v *model.VM) (placement.Node, error) {
 	node := placement.Node{Name: v.Name, Resources: v.Reserved, Tags: []string{model.UsageCloud}, NotHosts: []string{v.HostID}}
 	node.Needs = []model.Capability{model.CapabilityStandaloneVMs, model.CapabilityVMMoves}
 	for _, n := range v.Networks {

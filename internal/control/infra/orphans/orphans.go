@@ -156,12 +156,19 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 	return here, errors.Join(append(errs, s.setPresent(ctx, known, here))...)
 }
 
+func isReplaced(r store.Reader, id string) bool {
+	o, err := store.Orphans.Get(r, id)
+	return err == nil && o.Cause == model.OrphanReplaced
+}
+
 // unknownVM sweeps a VM that has no record of its own. One that is kept after its deletion has no CPUs or memory, so it must not run.
 func (s *sweep) unknownVM(ctx context.Context, vm hypervisor.VM) error {
 	kept, err := remainsOf(s.Store, vm.ID)
 	switch {
 	case err != nil:
 		return err
+	case vm.Power == hypervisor.Running && isReplaced(s.Store, vm.ID):
+		return s.driver.StopVM(ctx, vm.ID, 0) // its successor has its addresses
 	case kept == nil:
 		return s.orphan(ctx, "VM", vm, func() error { return vms.Remove(ctx, s.driver, vm.ID) })
 	case vm.Power == hypervisor.Running && !ledger.IsFromBackup(s.Store, kept.Undo.Since):

@@ -66,7 +66,7 @@ func (s *Service) prepareAttach(tx *store.Tx, v *model.VM, op model.VMDiskOperat
 		return err
 	}
 	at := model.AttachedDisk{ID: d.ID, Name: d.Name, Kind: model.FlavorPersistentDisk, Flavor: d.Flavor,
-		State: model.DiskDetached, CapacityGB: d.CapacityGB, Path: defaultPath(d.Name)}
+		State: model.DiskDetached, CapacityGB: d.CapacityGB, Path: defaultPath(d.Name), Scratch: d.IsScratch()}
 	if p := op.Arguments["path"]; p != "" {
 		if !diskPath.MatchString(p) || path.Clean(p) != p || len(p) > 255 {
 			return model.Errorf(model.CodeInvalidEntity, "arguments.path must be an absolute path of letters, digits, dots, hyphens and underscores, like /var/lib/data (was %q)", model.Clip(p))

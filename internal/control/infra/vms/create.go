@@ -58,6 +58,7 @@ func (s *Service) CreateVM(ctx context.Context, projectID string, spec model.VMC
 type request struct {
 	*Service
 	tenantID string
+	loads    bool      // set if its disks come from a backup
 	vm       *model.VM // host and addresses are not set yet
 	node     placement.Node
 	cost     quota.Set
@@ -75,14 +76,10 @@ func (r *request) plan(projectID string, spec model.VMCreateSpec) error {
 	if err := validate(spec); err != nil {
 		return err
 	}
-	image, err := usableImage(r.Store, spec.SourceImageID)
+	image, err := r.image(spec.SourceImageID)
 	if err != nil {
 		return err
 	}
-	r.requires = append(r.requires, func(tx *store.Tx) error {
-		_, err := usableImage(tx, image.ID)
-		return err
-	})
 	r.vm = &model.VM{
 		Meta: r.NewMeta("vm", spec.Name), State: model.VMCreating, Flavor: spec.Flavor, ProjectID: p.ID, SourceImageID: image.ID,
 		Environment: spec.Environment, UserData: spec.UserData, DeletionProtection: spec.DeletionProtection,
@@ -115,6 +112,19 @@ func (r *request) plan(projectID string, spec model.VMCreateSpec) error {
 	// The transaction checks the quota again. This check comes first so that a tenant over
 	// quota is not told about the operator's hosts.
 	return ledger.CheckQuota(p, r.cost)
+}
+
+// image returns the VM's image, which must still be usable when the VM is stored. A VM from a backup needs none.
+func (r *request) image(id string) (*model.Image, error) {
+	if r.loads {
+		return &model.Image{Meta: model.Meta{ID: id}}, nil
+	}
+
+	r.requires = append(r.requires, func(tx *store.Tx) error {
+		_, err := usableImage(tx, id)
+		return err
+	})
+	return usableImage(r.Store, id)
 }
 
 func validate(spec model.VMCreateSpec) error {

@@ -112,6 +112,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 			return 0, r.abandon(context.WithoutCancel(ctx), w, v.ID, cause)
 		}
 		err = errors.Join(err, r.setCondition(ctx, w, v.ID, hosts.ConditionDeleted, cause))
+	case v.Loading: // a restore creates it
 	case v.State == model.VMCreating && AwaitsRoom(r.Store, v):
 		return ledger.RoomInterval, nil
 	case v.State == model.VMCreating:

@@ -195,6 +195,12 @@ func (s *Service) DeleteProject(ctx context.Context, id string) (*model.Task, er
 		} else if n > 0 {
 			return tasks.NotEmpty("project", p.Meta, model.Count(n, "manual backup"))
 		}
+		if n, err := store.DataBackups.Count(tx, store.Query{Index: "manual", Value: id}); err != nil {
+			return err
+		} else if n > 0 {
+			return tasks.NotEmpty("project", p.Meta, model.Count(n, "manual backup")+" of VMs and disks").
+				WithAction("see them with 'pleiad vm backup list' and 'pleiad disk backup list', and delete them first")
+		}
 		if n, err := store.Subnets.Count(tx, store.Query{Index: "owner", Value: id}); err != nil {
 			return err
 		} else if n > 0 {
