@@ -331,6 +331,8 @@ export const t = {
     cancelTitle: (operation: string) => `Cancel “${operation}”`,
     keep: "Let it run",
     cancelEffects: {
+      BACK_UP_DATA: "This deletes the backup.",
+      RESTORE_DATA: "The original stays as it is.",
       CREATE_CLUSTER: "Pleiad deletes the cluster.",
       RESIZE_CLUSTER: "The cluster returns to the size that it had when it was last ready.",
       CHANGE_CLUSTER_VERSION:

@@ -34,6 +34,7 @@ function collect<T extends Stored>(kind: string, path = "", nameOf?: (object: T)
 export const auditEntries = collect<AuditEntry>("audit-entry", "/audit");
 export const backups = collect<Schema["ClusterBackup"]>("backup", "/backups");
 export const clusters = collect<Schema["Cluster"]>("cluster", "/clusters");
+export const dataBackups = collect<Schema["DataBackup"]>("data-backup");
 export const deleted = collect<Schema["Deleted"]>("deleted");
 export const deployments = collect<Schema["Deployment"]>("deployment");
 export const disks = collect<Schema["Disk"]>("persistent-disk", "/disks");

@@ -35,6 +35,7 @@ import { Facts, Page } from "../ui/Page";
 import { download } from "../ui/save";
 import { Table, type Column } from "../ui/Table";
 import { canChangeNow } from "./clusters/actions";
+import { Contents } from "./later";
 import { canRestore, copyAction, Restore, restoreToTimeAction } from "./Restore";
 
 export const backupSection: Section<Schema["ClusterBackup"]> = section({
@@ -42,12 +43,9 @@ export const backupSection: Section<Schema["ClusterBackup"]> = section({
   icon: Archive,
   collection: backups,
   List: () => (
-    <ListPage
-      of={backupSection}
-      columns={columns}
-      rows={latestFirst(backups.all)}
-      actionsOf={backupActions}
-    />
+    <ListPage of={backupSection} columns={columns} rows={latestFirst(backups.all)} actionsOf={backupActions}>
+      <Contents />
+    </ListPage>
   ),
   Detail: detail(backups, BackupPage),
 });
@@ -124,6 +122,7 @@ function BackupPage({ of: backup }: { of: Backup }) {
           ...commonFacts(backup),
         ]}
       />
+      <Contents backup={backup} />
     </Page>
   );
 }
@@ -182,6 +181,7 @@ function Schedule({ cluster }: { cluster: Cluster }) {
     api.PUT("/v1/clusters/{id}/backup_schedule", {
       ...on(cluster),
       body: {
+        ...cluster.backupSchedule,
         disabled: !values("enabled"),
         intervalMinutes: Number(values("interval")),
         keep: Number(values("keep")),

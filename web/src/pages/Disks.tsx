@@ -27,6 +27,7 @@ import { Checkbox, Select, type Values } from "../ui/Form";
 import { ProblemNotice } from "../ui/Notice";
 import { Facts, Page } from "../ui/Page";
 import { MissingFlavor } from "./Flavors";
+import { Contents } from "./later";
 
 export const diskSection: Section<Schema["Disk"]> = section({
   ...t.disk,
@@ -115,6 +116,7 @@ function DiskPage({ of: disk }: { of: Disk }) {
         <Conditions of={disk} />
         <Activity list={history} />
       </div>
+      {!disk.nodeId && <Contents source={disk} />}
     </Page>
   );
 }

@@ -6,3 +6,4 @@ export { default as Machines } from "./hosts/Machines";
 export { default as Settings } from "./settings/Settings";
 export { default as DeletedList } from "./Deleted";
 export { OrphanDetail, OrphanList } from "./Orphans";
+export { default as Contents } from "./Contents";

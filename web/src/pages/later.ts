@@ -13,3 +13,4 @@ export const Settings = lazy(async () => ({ default: (await load()).Settings }))
 export const DeletedList = lazy(async () => ({ default: (await load()).DeletedList }));
 export const OrphanList = lazy(async () => ({ default: (await load()).OrphanList }));
 export const OrphanDetail = lazy(async () => ({ default: (await load()).OrphanDetail }));
+export const Contents = lazy(async () => ({ default: (await load()).Contents }));

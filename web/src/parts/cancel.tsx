@@ -12,7 +12,8 @@ import { isOpen } from "./states";
 /** mayStart reports whether the user could have started the task, which the API requires to cancel it. */
 function mayStart({ operation, entity, projectId }: Task) {
   if (operation === "CREATE_BACKUP") return can("change", clusters.get(backups.get(entity.id)?.clusterId));
-  if (operation.startsWith("CREATE_")) return can("create", projects.get(projectId));
+  if (/^(CREATE|BACK_UP)_/.test(operation)) return can("create", projects.get(projectId));
+  if (operation === "RESTORE_DATA") return can("grant", projects.get(projectId));
   const object: Live | undefined = entity.kind === "host" ? hosts.get(entity.id) : clusters.get(entity.id);
   return can(operation === "UPDATE_CLUSTER" ? "grant" : "change", object);
 }

@@ -201,9 +201,9 @@ export function protectAction(object: Live & { deletionProtection?: boolean }, n
   return {
     label: wanted ? t.deletionProtection.protect : t.deletionProtection.unprotect,
     icon: Shield,
-    when: can(noun === "backups" ? "delete" : forOthers, object),
+    when: can(noun.endsWith("backups") ? "delete" : forOthers, object),
     run: () => api.PATCH(`/v1/${noun}/{id}`, { ...on(object), body: { deletionProtection: wanted } }),
   };
 }
 
-type Protectable = "backups" | "clusters" | "disks" | "vms";
+type Protectable = "backups" | "data-backups" | "clusters" | "disks" | "vms";

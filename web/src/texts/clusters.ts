@@ -171,7 +171,7 @@ export const clusterTexts = {
   },
   backup: {
     title: "Backups",
-    summary: "Copies of a cluster's own data, without the volumes of its workloads.",
+    summary: "Copies of clusters, VMs and disks.",
     empty: "No backups yet",
     now: "Back up now",
     scheduled: "Scheduled",

@@ -31,6 +31,7 @@ export const terms: Dictionary = {
 
   // Conditions
   BackedUp: "Backups",
+  VolumesBackedUp: "Backups of volumes",
   ChangesSaved: "Change log",
   ControlPlaneReady: "Control plane",
   DataDisksAttached: "Data disks",
@@ -82,6 +83,9 @@ export const terms: Dictionary = {
   REPLICATE_IMAGE: "Copy the image to the hosts",
   RESERVE_RESOURCE: "Reserve quota and capacity",
   RECOVER_CLUSTER_REVIVE_QUORUM: "Continue from the survivor",
+  BACK_UP_DATA: "Save the contents",
+  FETCH_DATA: "Fetch the backup",
+  REPLACE_DATA: "Put it in place",
   LAST_BACKUP: "Take a last backup",
   RESTORE_CLUSTER_VERIFY_BACKUP: "Verify the backup",
   RESUME_HOST: "Return host to service",

@@ -1,5 +1,5 @@
 import type { Scenario } from "../scenario";
-import { button, checkAccessibility, fill, remove, see, seeGone, seeState } from "../steps";
+import { act, button, card, checkAccessibility, fill, remove, see, seeGone, seeState, visit } from "../steps";
 
 export default [
   {
@@ -90,6 +90,39 @@ export default [
       await dialog.getByRole("textbox").fill("relief");
       await dialog.locator("[type=submit]").click();
       await seeGone(row("relief"));
+    },
+  },
+  {
+    name: "a disk is backed up, and comes back as a copy",
+    as: "owner",
+    async run(page) {
+      const dialog = page.getByRole("dialog");
+      const backups = card(page, "Backups");
+      await page.goto("/disks");
+      await act(page, "Create disk", { Name: "ledger", Size: "1" });
+      await visit(page, "/disks", "ledger");
+      await seeState(page, "Detached");
+
+      await act(backups, "Change schedule", { "Backups to keep": "3" });
+      await see(backups, "keeps the last 3");
+      await see(backups, "Ready");
+      await checkAccessibility(page);
+
+      await button(backups, "Restore").click();
+      await see(dialog, "all changes to 1 disk");
+      await fill(dialog, { "Name of a copy": "ledger-copy" });
+      await seeGone(dialog.getByText("all changes to 1 disk"));
+      await dialog.locator("[type=submit]").click();
+      await seeGone(dialog);
+      await visit(page, "/disks", "ledger-copy");
+      await remove(page, "ledger-copy");
+
+      await page.goto("/backups");
+      await see(card(page, "Backups of VMs and disks"), "ledger");
+      await visit(page, "/disks", "ledger");
+      await act(backups, "Delete", { Type: await backups.getByRole("cell").first().innerText() });
+      await see(backups, "No backups yet");
+      await remove(page, "ledger");
     },
   },
 ] satisfies Scenario[];

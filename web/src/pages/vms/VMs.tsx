@@ -31,6 +31,7 @@ import { ProblemNotice } from "../../ui/Notice";
 import { Facts, Page, Tabs } from "../../ui/Page";
 import { canEnter, nodeActions } from "../clusters/nodes";
 import { CreateVM, ResizeVM } from "./forms";
+import { Contents } from "../later";
 
 const Console = lazy(() => import("./Console"));
 const NodeLogs = lazy(() => import("./NodeLogs"));
@@ -79,6 +80,7 @@ function VMPage({ of: vm }: { of: VM }) {
     >
       <Tabs
         overview={<Summary vm={vm} />}
+        backups={!vm.clusterId && !vm.solo && !vm.spare && <Contents source={vm} />}
         logs={canEnter(vm, "connect") && <NodeLogs vm={vm} clusterId={vm.clusterId!} />}
         shell={
           canEnter(vm, "console") && <Console path={`/v1/clusters/${vm.clusterId}/nodes/${vm.id}/shell`} />
