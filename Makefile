@@ -362,6 +362,12 @@ bench: image kind-images ## run the benchmarks and compare them with their basel
 	@hack/install run lxd test
 	hack/bench
 
+.PHONY: bench-backups
+bench-backups: RUN = TestBackupRate
+bench-backups: image ## compare the backup of a volume of VOLUME_GB (10) with restic by hand
+	@hack/install run lxd test
+	$(E2E) -volume-gb $(or $(VOLUME_GB),10)
+
 .PHONY: bench-scale
 bench-scale: image ## measure 10,000 clusters on simulated hosts, and compare with the commit BASELINE
 	@hack/install run lxd test

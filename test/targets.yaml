@@ -20,6 +20,7 @@ groups:
   folder: internal/kind/{declared,lifecycle,floating}/ internal/node/*.go nodeimage/{folder,common/}
   kubernetes: internal/kind/{kubernetes,lifecycle,floating}/ internal/node/*.go nodeimage/kubernetes/{files,modules,versions}
   data: internal/control/cluster/{backups,changelogs,datadisks}/ internal/control/infra/{buckets,disks}/ internal/blob/
+  contents: internal/control/cluster/{contents,databackups,datarestores,mounts}/ internal/control/infra/repositories/ internal/{restic,kind/kubeobjects}/
   repair: internal/control/cluster/{clusters,observer,servicing}/ internal/control/infra/{nodes,vms}/
   addons: nodeimage/kubernetes/addons/ internal/node/{csi,installer}/ internal/control/cluster/{addons,volumes}/
   trial: test/e2e/{kinds,kindclient}_
@@ -152,6 +153,8 @@ targets:
       - {name: add-ons, minutes: 15, paths: +addons test/e2e/addons_, with: {RUN: TestAddOns, SKIP: "TestAddOns/(warm|backups|failover)"}}
       - {name: backups, minutes: 15, paths: +addons +data test/e2e/backups_, with: {RUN: "TestAddOns/(warm|backups|failover)"}}
       - {name: undo, minutes: 10, paths: test/e2e/mistakes_ internal/control/cluster/deleted/, with: {RUN: TestUndo}}
+      - {name: volume-backups, minutes: 15, paths: +contents test/e2e/databackups_, with: {RUN: TestVolumeBackups}}
+      - {name: lost-host, minutes: 15, paths: +contents test/e2e/databackups_, with: {RUN: TestLostHost}}
       - {name: defaults, minutes: 8, paths: nodeimage/common/ test/e2e/defaults_, with: {RUN: TestNodeDefaults}}
       - {name: tour, minutes: 12, paths: test/e2e/tour_, with: {RUN: TestTour}}
       - {name: vsphere, minutes: 10, paths: internal/hypervisor/vsphere/ test/e2e/vsphere_, with: {RUN: TestVSphere}}

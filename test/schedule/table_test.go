@@ -85,7 +85,8 @@ func TestTheTableAndTheRecipesAgree(t *testing.T) {
 
 // TestEverySlowTestIsSelected looks for the names of the tests that run only if a target names them.
 func TestEverySlowTestIsSelected(t *testing.T) {
-	selections := readAll(t, "test/slow.mk") + regexp.MustCompile(`(?m)^QUICK_SCENARIOS .*`).FindString(readAll(t, "Makefile"))
+	selections := readAll(t, "test/slow.mk") + strings.Join(
+		regexp.MustCompile(`(?m)^(QUICK_SCENARIOS|bench-\S+ RUN) .*`).FindAllString(readAll(t, "Makefile"), -1), " ")
 	for _, p := range pleiadState(t).parts {
 		selections += " " + strings.Join(p.arguments[2:], " ")
 	}
