@@ -99,6 +99,7 @@ func TestRelease(t *testing.T) {
 		expect(t, read(t, tree, "DEBIAN/conffiles"), "^/etc/pleiad/server.yaml$", "^/etc/logrotate.d/pleiad$")
 		expect(t, run(t, tree+"/usr/lib/pleiad/pleiad-agent", "--version"), "^"+regexp.QuoteMeta(version.Number)+"$")
 		expect(t, run(t, "ls", tree+"/usr/lib/pleiad"), "^etcd-backup$", "^flannel-cni$", "^network-policy$", "^pleiad-addons$", "^pleiad-csi$")
+		expect(t, run(t, tree+"/usr/lib/pleiad/restic", "version"), `^restic 0\.18\.1 `)
 		expect(t, read(t, dist, "man/pleiad-cluster-create.1"), `^\.TP\n\S+--disk-size\S+ GB\nsize of`)
 		expect(t, read(t, tree, "DEBIAN/postinst"), "systemd-sysusers")
 		expect(t, run(t, tree+"/usr/bin/pleiad", "version"), regexp.QuoteMeta(version.Number))
