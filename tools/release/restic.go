@@ -25,12 +25,17 @@ func (r *release) compileRestic(ctx context.Context) error {
 			continue
 		}
 
+		program, err := filepath.Abs(resticProgram(r.work, arch)) // go changes its directory
+		if err != nil {
+			return err
+		}
+
 		env := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}
-		args := []string{"-C", resticDir, "build", "-trimpath", "-ldflags", "-s -w", "-o", resticProgram(r.work, arch), "github.com/restic/restic/cmd/restic"}
+		args := []string{"-C", resticDir, "build", "-trimpath", "-ldflags", "-s -w", "-o", program, "github.com/restic/restic/cmd/restic"}
 		if _, err := output(ctx, env, "go", args...); err != nil {
 			return err
 		}
-		programs = append(programs, resticProgram(r.work, arch))
+		programs = append(programs, program)
 	}
 
 	if len(programs) == 0 {

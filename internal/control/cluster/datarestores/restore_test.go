@@ -233,7 +233,7 @@ func TestKilledInsideEachCall(t *testing.T) {
 	}
 
 	backup := survive(l.s.DataBackups.BackUpVM(l.ctx, l.vm, model.DataBackupCreateSpec{}))
-	l.Fleet.Host("h1").PowerOff(l.vm)
+	survive(l.s.VMs.RestartVM(l.ctx, l.vm))
 	survive(l.restore(backup, model.DataRestoreSpec{}))
 
 	l.expect(l.vm, model.VMStarted, 2)

@@ -58,6 +58,16 @@ func discard(tx *store.Tx, b tasks.Base, d *model.Disk) error {
 	return beginDelete(tx, b, d, b.NewTask(opDelete, model.Entity{ID: d.ID, Kind: Kind}, opDelete))
 }
 
+// discardScratch deletes a disk that a backup or a restore has made. That is a copy, or what a user's restore has replaced.
+func discardScratch(tx *store.Tx, d *model.Disk) error {
+	if !d.IsScratch() {
+		return model.Errorf(model.CodeInternalError, "disk %s is not a scratch disk", d.ID)
+	}
+
+	d.Deleting = true
+	return store.Disks.Put(tx, d)
+}
+
 // setAside leaves a disk to its project for a limited time, and returns its quota.
 func (g Gate) setAside(tx *store.Tx, cl *model.Cluster, d *model.Disk, why string) error {
 	p, err := store.Projects.Get(tx, d.ProjectID)

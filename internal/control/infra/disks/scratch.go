@@ -66,7 +66,7 @@ func Release(tx *store.Tx, id, jobID string) error {
 	case len(d.VMs) > 0:
 		return busy(d, "detached")
 	default:
-		d.Deleting = true
+		return discardScratch(tx, d)
 	}
 	return store.Disks.Put(tx, d)
 }
@@ -115,11 +115,11 @@ func Swap(tx *store.Tx, d, scratch *model.Disk, undo model.Undo) error {
 	d.HeldBy, d.Conditions = "", nil
 
 	scratch.Name, scratch.Claim = fmt.Sprintf("%.47s-before-restore", d.Name), d.Claim
-	scratch.Deleting, scratch.Undo = true, undo
+	scratch.Undo = undo
 	scratch.Protected, scratch.FormerOwners = d.Protected || d.ClusterID != "", d.FormerOwners
 
 	if err := store.Disks.Put(tx, d); err != nil {
 		return err
 	}
-	return store.Disks.Put(tx, scratch)
+	return discardScratch(tx, scratch)
 }
