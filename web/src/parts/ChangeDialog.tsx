@@ -5,11 +5,13 @@ import { FormDialog } from "../ui/Dialog";
 import type { Values } from "../ui/Form";
 import { lazy } from "../ui/lazy";
 import { Notice } from "../ui/Notice";
+import { useAsync } from "../ui/useAsync";
 
 /** A Change sends one request with the client that it gets, which may be one that only previews it. */
 export type Change = (api: Api, values: Values) => Promise<unknown>;
 
-export const Losses = lazy(() => import("./Losses"));
+const loadLosses = () => import("./Losses");
+export const Losses = lazy(loadLosses);
 
 interface Props extends Omit<ComponentProps<typeof FormDialog>, "send"> {
   change: Change;
@@ -20,8 +22,11 @@ interface Props extends Omit<ComponentProps<typeof FormDialog>, "send"> {
 }
 
 export function ChangeDialog({ change, then, blocker, children, ...dialog }: RenderableProps<Props>) {
+  // Without a name to type, only Losses can stop the form.
+  const isGuarded = Boolean(useAsync(loadLosses, []).value ?? dialog.destroys);
+
   return (
-    <FormDialog {...dialog} send={(values) => change(api, values).then(then)}>
+    <FormDialog {...dialog} waits={!isGuarded} send={(values) => change(api, values).then(then)}>
       {children}
       {blocker ? <Notice tone="warn" title={blocker} /> : <Losses of={[change]} asks={!dialog.destroys} />}
     </FormDialog>

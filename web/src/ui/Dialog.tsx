@@ -61,6 +61,8 @@ interface FormProps {
   dismiss?: string;
   /** The name that the user must type, if the action destroys data. */
   destroys?: string;
+  /** Set while the form cannot be submitted yet. */
+  waits?: boolean;
   send: (values: Values) => Promise<unknown>;
 }
 
@@ -71,6 +73,7 @@ export function FormDialog({
   verb,
   dismiss = t.cancel,
   destroys,
+  waits = false,
   send,
   children,
 }: RenderableProps<FormProps>) {
@@ -96,7 +99,7 @@ export function FormDialog({
             type="submit"
             variant={destroys ? "danger" : "primary"}
             aria-busy={busy}
-            disabled={typed !== (destroys ?? "")}
+            disabled={waits || typed !== (destroys ?? "")}
           >
             {verb}
           </Button>

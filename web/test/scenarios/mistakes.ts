@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import type { Scenario } from "../scenario";
 import { act, button, card, checkAccessibility, fill, remove, see, seeGone, seeState, visit } from "../steps";
 
@@ -45,8 +46,15 @@ export default [
       await button(page, "Create cluster").click();
       await seeState(page, "Ready");
 
+      let arrive = () => {};
+      const arrived = new Promise<void>((resolve) => (arrive = resolve));
+      await page.route("**/Losses-*.js", (route) => arrived.then(() => route.continue()));
+
       await button(page, "Purge queues").click();
       await fill(dialog, { Node: "hasty-broker-0" });
+      assert.equal(await dialog.locator("[type=submit]").isEnabled(), false);
+      arrive();
+
       await dialog.locator("[type=submit]").click();
       await see(dialog, "on node hasty-broker-0: all messages");
       await fill(dialog, { "Destroy this data": true });
