@@ -37,7 +37,7 @@ func (d *Driver) instance(ctx context.Context, id string) (inst *lxdapi.Instance
 	return inst, err
 }
 
-// SaveDisks implements hypervisor.Archiver. LXD has no snapshot that spans several volumes, so each disk is of another moment.
+// SaveDisks implements hypervisor.Archiver. LXD has no snapshot that spans several volumes, so it saves each disk at a different time.
 func (d *Driver) SaveDisks(ctx context.Context, vmID string, diskIDs []string, save hypervisor.SaveFunc) (hypervisor.Notes, error) {
 	inst, err := d.instance(ctx, vmID)
 	if err != nil {

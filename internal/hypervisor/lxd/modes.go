@@ -14,8 +14,8 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 )
 
-// LXD gives the top folder of an imported volume importedMode, which locks out whoever wrote to it as its group or as
-// anybody. Only a running container can change that. So keyMode notes the old mode on the volume until one has it.
+// An import resets the mode of a volume's top folder to importedMode, so only the folder's owner can still write there.
+// Only a running container can change it back. Until then, the volume keeps the old mode in keyMode.
 const (
 	importedMode = 0o711
 	keyMode      = "user.pleiad.mode"

@@ -27,7 +27,7 @@ type Extract struct {
 	size    int
 }
 
-// IsSystem reports whether a namespace belongs to Kubernetes or to an add-on. Its objects suit only their own cluster, at their own time.
+// IsSystem reports whether a namespace belongs to Kubernetes or to an add-on. Its objects do not work in another cluster, or later.
 func IsSystem(namespace string) bool {
 	return strings.HasPrefix(namespace, "kube-") || strings.HasPrefix(namespace, "pleiad-")
 }

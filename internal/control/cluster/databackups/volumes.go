@@ -83,7 +83,7 @@ func volumePart(d *model.Disk, claim kubeobjects.Claim) model.BackupPart {
 		Block: claim.Block, StorageClass: claim.StorageClass, Handle: d.Handle}
 }
 
-// saveGroup keeps the time between the pods' commands short: it only takes the snapshots then, and reads what can have none.
+// saveGroup keeps the time between the pods' commands short. It only takes snapshots then, and reads the volumes without one.
 func (v volumeBackup) saveGroup(ctx context.Context, g kubeobjects.Group) error {
 	prepared, err := v.runBefore(ctx, g)
 	if err != nil {

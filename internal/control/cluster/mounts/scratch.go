@@ -155,7 +155,7 @@ func (j Job) Detach(ctx context.Context, diskID string) error {
 	})
 }
 
-// Release deletes the job's scratch disks, and ends its holds. It leaves the disks that keep returns true for, unless that is nil.
+// Release deletes the job's scratch disks, and ends its holds. If keep is not nil, it selects disks that stay.
 func (j Job) Release(ctx context.Context, keep func(*model.Disk) bool) error {
 	all, err := disks.OfJob(j.Store, j.ID)
 	for _, d := range all {

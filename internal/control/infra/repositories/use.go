@@ -121,7 +121,7 @@ type share struct {
 	bytes int64
 }
 
-// reserve leaves the backups of clusters' own state what they have. They do not count data backups, so these never make one fail.
+// reserve uses the part of the project's limit that cluster backups leave free. Data backups never make a cluster backup fail.
 func (s *share) reserve(size int64) error {
 	limit, err := s.Buckets.Limit(s.of.BucketID)
 	if err != nil {
