@@ -351,11 +351,21 @@ func (j vmJob) loadOnHost(ctx context.Context, v *model.VM) error {
 func (j vmJob) equip(ctx context.Context) error {
 	service := &vms.Service{Base: j.Base, Writer: j.w, Ledger: j.Ledger}
 	unless := func(isDone func(*model.VM) bool, begin func() (*model.Task, error)) error {
+		hasEnded := func() bool {
+			v, err := store.VMs.Get(j.Store, j.r.VMID)
+			return err == nil && v.TaskID == "" && isDone(v)
+		}
+
 		return tasks.Run(ctx, j.Store, func() (*model.Task, error) {
-			if v, err := store.Lookup(j.Store, store.VMs, j.r.VMID, model.CodeVMNotFound); err != nil || v.TaskID == "" && isDone(v) {
-				return nil, err
+			if hasEnded() {
+				return nil, nil
 			}
-			return begin()
+
+			task, err := begin()
+			if err != nil && hasEnded() { // the task from before a restart of the server has just done it
+				return nil, nil
+			}
+			return task, err
 		})
 	}
 
