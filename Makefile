@@ -341,7 +341,7 @@ fuzz-short: ## run every fuzz target for a second
 
 # A slow target runs part by part through the schedule, which records each pass. With a variable
 # that selects tests, it runs its recipe at once and records nothing. The schedule sets PART.
-SELECTORS := PART RUN SKIP PACKAGES KINDS SCENARIOS IMAGE_FLAGS FUZZTIME SOAK FOCUS CLUSTER
+SELECTORS := PART RUN SKIP PACKAGES KINDS SCENARIOS IMAGE_FLAGS FUZZTIME SOAK FOCUS CLUSTER SEED SEEDS
 ifneq ($(filter command environment,$(foreach variable,$(SELECTORS),$(origin $(variable)))),)
 include test/slow.mk
 else

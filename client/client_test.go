@@ -320,6 +320,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Backups.Delete(ctx, id); return err },
 		func() error { _, err := c.Backups.Restore(ctx, id, id); return err },
 		func() error { _, err := c.Backups.PlanRecovery(ctx, id, types.ClusterRecoverOperation{}); return err },
+		func() error { _, err := c.Backups.RestorePoint(ctx, id, "latest"); return err },
 		func() error { _, err := c.Backups.Recover(ctx, id, types.ClusterRecoverOperation{}); return err },
 		func() error { _, err := c.Clusters.RunAction(ctx, id, types.ClusterActionSpec{}); return err },
 		func() error { _, err := c.Nodes.List(ctx, id); return err },

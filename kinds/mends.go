@@ -12,11 +12,44 @@ import (
 
 // mends lists the corrections of released folders. docs/develop/mending-a-kind.md says how to add one.
 var mends = []mend{{
-	// Each backup left a replication slot behind, until no further one could be created.
+	// Each backup left a replication slot behind, until no further one could be created. A recovery put two histories into
+	// one change log, and a restore lost the last commits. A switchover could hang, fail, or lose a subscriber's slot.
+	//
+	// The scripts must also work on a node that has kept its files.
 	folder: "postgresql", release: "v0.6.0",
 	digest: "d231082ff69484b56617acf805d1630de7fa3a7375170b195e9c45511590e1f1",
-	take:   []taken{{path: "scripts/backup.sh"}, {path: "scripts/slots.sh"}},
-	run:    ". scripts/slots.sh\n[ -e /data/postgresql/standby.signal ] || drop_leaked_slots",
+	take: []taken{
+		{path: "files/etc/patroni/grants.sql", was: "96c8cfd5eb7c15bd80c45c17680f92745038a62cac3c747085c4d8ec723def1d"},
+		{path: "files/etc/systemd/system/patroni.service", was: "4b64210358c3e28511af0c748553edf47c06674cd4ad265efa30390f05238bad"},
+		{path: "files/usr/local/lib/changes.sh"},
+		{path: "files/usr/local/lib/postgresql.sh", was: "d9af7b7fb48aec371d6bdedcdf891caec3b9800ff4b53ee6d7055fba6781fcb0"},
+		{path: "files/usr/local/sbin/archive-log", was: "fe25c792126e0984506fa250944bea5e310ba4c6eccbe7adf4ea746f8ca14527"},
+		{path: "files/usr/local/sbin/assume-role", was: "ad1025d535eee580688de60d32756bdd30965eb6165998cfb5dda394015ad87d"},
+		{path: "files/usr/local/sbin/dismiss-consumers", was: "3505350dc88916233da515f342992cdf4a0ae2bbc81bae3fd87f7a234a48fa4e"},
+		{path: "files/usr/local/sbin/has-current-data", was: "2f3cbc4d37508ec34a435cace892e2b681d7644007be7df3b007b9baf66e204d"},
+		{path: "files/usr/local/sbin/mark-log", was: "5f668e5bf3a7d5d37a683196366a33d956eba24b01615b00937e502fd264a229"},
+		{path: "files/usr/local/sbin/save-last-changes"},
+		{path: "files/usr/local/sbin/start-patroni"},
+		{path: "files/usr/local/sbin/tend-summarizer"},
+		{path: "kind.yaml"},
+		{path: "scripts/backup.sh"},
+		{path: "scripts/check.sh"},
+		{path: "scripts/claim.sh"},
+		{path: "scripts/drain.sh"},
+		{path: "scripts/handover.sh"},
+		{path: "scripts/history.sh"},
+		{path: "scripts/ready.sh"},
+		{path: "scripts/rejoin.sh"},
+		{path: "scripts/replay.sh"},
+		{path: "scripts/restore.sh"},
+		{path: "scripts/revive.sh"},
+		{path: "scripts/slots.sh"},
+		{path: "scripts/switchover.sh"},
+		{path: "scripts/unpack.sh"},
+		{path: "templates/haproxy.cfg"},
+		{path: "templates/patroni.yml"},
+	},
+	run: ". scripts/slots.sh\nsystemctl try-restart mark-log.service\n[ -e /data/postgresql/standby.signal ] || drop_leaked_slots",
 }}
 
 // mend says what the images of a released folder take from today's.

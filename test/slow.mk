@@ -142,7 +142,7 @@ test-providers: ## sign in at a real Samba domain controller, and at the Dex in 
 
 # These need no add-ons, so they take the image that `make test` has built.
 test-databases test-essentials test-kinds test-kinds-kvm: E2E_IMAGE = $(CORE_IMAGE)
-test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
+test-histories test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
 
 .PHONY: test-kinds
 test-kinds: core-image kind-images ## take a cluster of each folder in KINDS through its life
@@ -196,6 +196,12 @@ test-recovery: core-image ## restore a real PostgreSQL to points in time, and fr
 	@hack/install run lxd test
 	$(call kind_images,kinds/postgresql)
 	$(E2E) -run '$(or $(RUN),TestRecovery)' -databases
+
+.PHONY: test-histories
+test-histories: core-image ## take a real PostgreSQL through SEEDS (3) random histories, from SEED on, and compare its copies with them
+	@hack/install run lxd test
+	$(call kind_images,kinds/postgresql)
+	$(E2E) -run '$(or $(RUN),TestHistories|TestHandovers)' -databases -history-seeds $(or $(SEEDS),3) -history-seed $(or $(SEED),0)
 
 .PHONY: test-mesos
 test-mesos: ## like test-kinds for Mesos, with the Debian package MESOS

@@ -19,7 +19,7 @@
 groups:
   folder: internal/kind/{declared,lifecycle,floating}/ internal/node/*.go nodeimage/{folder,common/}
   kubernetes: internal/kind/{kubernetes,lifecycle,floating}/ internal/node/*.go nodeimage/kubernetes/{files,modules,versions}
-  data: internal/control/cluster/{backups,changelogs,datadisks}/ internal/control/infra/{buckets,disks}/ internal/blob/
+  data: internal/control/cluster/{backups,changelogs,copies,datadisks}/ internal/control/infra/{buckets,disks}/ internal/blob/
   contents: internal/control/cluster/{contents,databackups,datarestores,mounts}/ internal/control/infra/repositories/ internal/{restic,kind/kubeobjects}/
   repair: internal/control/cluster/{clusters,observer,servicing}/ internal/control/infra/{nodes,vms}/
   addons: nodeimage/kubernetes/addons/ internal/node/{csi,installer}/ internal/control/cluster/{addons,volumes}/
@@ -36,6 +36,16 @@ targets:
     parts:
       - {name: times, minutes: 15, with: {RUN: "TestRecovery/(download|dropped|idle|gap)"}}
       - {name: losses, minutes: 15, computes: true, with: {RUN: TestRecovery, SKIP: "TestRecovery/(download|dropped|idle|gap)"}}
+
+  - target: test-histories
+    shows: after seeded switchovers, failovers, restores and recoveries, a copy of PostgreSQL has the rows of its time; restores can be undone
+    protects: data
+    days: 14
+    waits: true
+    paths: kinds/postgresql/ +folder +data test/e2e/{history,handover}_
+    parts:
+      - {name: seeds, minutes: 18, with: {RUN: TestHistories}}
+      - {name: handovers, minutes: 15, with: {RUN: TestHandovers}}
 
   - target: test-databases
     shows: PostgreSQL and Valkey keep their data through full disks, damaged files, hangs, partitions and changes

@@ -47,6 +47,8 @@ type ClusterBackup struct {
 	RoleCounts map[string]int `json:"roleCounts,omitempty"`
 	// Size of its data disks, unless they had the size that the type gives each role.
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
+	// What else a copy inherits. Backups of v0.6.0 and earlier do not have it.
+	Original *ClusterOriginal `json:"original,omitempty"`
 	// Set if it is the last backup before its cluster was deleted or restored. It counts as scheduled.
 	// Values: deletion, restore.
 	Precedes string `json:"precedes,omitempty"`
@@ -64,6 +66,8 @@ type ClusterBackup struct {
 	LogID string `json:"logId,omitempty"`
 	// The cluster can be restored to any time from receivedTime to this one, where the change log ends or the next backup takes over.
 	RecoverableUntil int64 `json:"recoverableUntil,omitempty"`
+	// Set once its cluster has been restored or recovered. The end of its change log is then not the cluster's data.
+	SupersededBy HistoryChange `json:"supersededBy,omitzero"`
 	// Set once its cluster is deleted. A scheduled backup expires 30 days later.
 	ClusterDeletedTime int64 `json:"clusterDeletedTime,omitempty"`
 	// Set once its cluster is deleted.
@@ -103,7 +107,8 @@ type ClusterBackupCreateSpec struct {
 
 // ClusterRestoreOperation returns a cluster to the state in one of its backups.
 type ClusterRestoreOperation struct {
-	BackupID string `json:"backupId"`
+	// Default: the backup that reaches the time.
+	BackupID string `json:"backupId,omitempty"`
 	// Replay the change log after the backup up to this time, or to its end with "latest".
 	Time string `json:"time,omitempty"`
 	// Do not back up the cluster's present state first.

@@ -11,6 +11,8 @@ type ClusterPreview struct {
 	Quota   []QuotaUse      `json:"quota"`
 	// All reasons why the request would be refused now.
 	Shortages []Error `json:"shortages"`
+	// With backupId: how the cluster differs from the original, apart from its name, addresses and keys.
+	Differences []CopyDifference `json:"differences,omitempty"`
 }
 
 // NodePreview is a node that a request would create.

@@ -196,7 +196,7 @@ type ClusterCreateSpec struct {
 	EndpointIP string `json:"endpointIp,omitempty"`
 	// With backupId: replay the change log up to this time, or to its end with "latest".
 	RestoreTime string `json:"restoreTime,omitempty"`
-	// Backup of the same project to start the cluster from. It sets the defaults of version, podCidr, serviceCidr, diskSizeGb, dataDiskGb, settings, roleCounts and the add-ons. Without workerCount, the cluster also gets its pools.
+	// Backup of the same project to start the cluster from. The cluster is like the backup's original in all that the request leaves out. With workerCount, it does not get the original's pools.
 	BackupID     string `json:"backupId,omitempty"`
 	WorkerFlavor string `json:"workerVmFlavor,omitempty"`
 	// Size of each node's root disk, including nodes that are added later. Default: 8.
@@ -221,6 +221,8 @@ type ClusterCreateSpec struct {
 	RoleFlavors map[string]string `json:"roleFlavors,omitempty"`
 	// Size of the data disks of the roles that have one.
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
+	// With backupId: what the cluster does not inherit. Each is the name of an option or of a field of egress, or additionalSubnetIds or etcdCount.
+	Omit []string `json:"omit,omitempty"`
 	// Build the cluster even if a warm one fits.
 	Cold bool `json:"cold,omitempty"`
 	// Size in GB up to which the data disks grow by themselves, whenever one is 80% full.

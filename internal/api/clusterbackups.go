@@ -25,6 +25,7 @@ type ClusterBackups interface {
 	DeleteBackup(ctx context.Context, id string) (*model.Task, error)
 	SetBackupSchedule(ctx context.Context, clusterID string, schedule model.BackupSchedule) (*model.Task, error)
 	RestoreCluster(ctx context.Context, clusterID string, op model.ClusterRestoreOperation) (*model.Task, error)
+	RestorePoint(ctx context.Context, clusterID, time string) (model.RestorePoint, error)
 	PlanRecovery(ctx context.Context, clusterID string, op model.ClusterRecoverOperation) (model.RecoveryPlan, error)
 	RecoverCluster(ctx context.Context, clusterID string, op model.ClusterRecoverOperation) (*model.Task, error)
 
@@ -77,6 +78,27 @@ func clusterBackupRoutes(s *server) {
 	})
 	changeLogRoutes(s)
 	recoveryRoutes(s)
+	restorePointRoute(s)
+}
+
+// restorePointRoute names a cluster by one of its backups, because the cluster and its project may be deleted.
+func restorePointRoute(s *server) {
+	type input struct {
+		ID   string `path:"id"`
+		Time string `query:"time" required:"true" maxLength:"64" doc:"A time in the past, or latest." example:"2027-01-31T08:00:00Z"`
+	}
+
+	const summary = "Choose the backup that restores the cluster of this one to a time"
+	o := clusterBackups.op("getRestorePoint", "GET /v1/backups/{id}/restore_point", summary)
+	huma.Register(s.huma, o, func(ctx context.Context, in *input) (*answer[model.RestorePoint], error) {
+		b, err := clusterBackups.find(ctx, s.objects, in.ID)
+		if err != nil {
+			return answered(ctx, s, model.RestorePoint{}, err)
+		}
+
+		point, err := s.ClusterBackups.RestorePoint(ctx, b.ClusterID, in.Time)
+		return answered(ctx, s, point, err)
+	})
 }
 
 // quietBackup is how long a streamed backup may send nothing, as during a database's checkpoint.

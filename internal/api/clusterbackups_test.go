@@ -104,6 +104,10 @@ func TestBackupsOfADeletedProjectAreTheTenants(t *testing.T) {
 	}
 }
 
+func (fakeClusterBackups) RestorePoint(_ context.Context, _, time string) (model.RestorePoint, error) {
+	return model.RestorePoint{Time: time}, nil
+}
+
 func (fakeClusterBackups) PlanRecovery(_ context.Context, _ string, op model.ClusterRecoverOperation) (model.RecoveryPlan, error) {
 	return model.RecoveryPlan{Operation: op, Replaced: []string{}, Losses: []string{}}, nil
 }

@@ -73,6 +73,7 @@ var table = []struct {
 	{"POST /v1/clusters/{id}/recovery", clusterOwners, "/v1/clusters/cluster/recovery", `{"backupId":"backup"}`},
 	{"POST /v1/clusters/{id}/restore", clusterOwners, "/v1/clusters/cluster/restore", `{"backupId":"backup"}`},
 	{"GET /v1/backups/{id}", clusterReaders, "/v1/backups/backup", ""},
+	{"GET /v1/backups/{id}/restore_point", clusterReaders, "/v1/backups/backup/restore_point?time=latest", ""},
 	{"DELETE /v1/backups/{id}", clusterOwners, "/v1/backups/backup", ""},
 	{"PUT /node/v1/backups/{id}", nodesOnly, "/node/v1/backups/backup", "data"},
 	{"GET /node/v1/backups/{id}", nodesOnly, "/node/v1/backups/backup", ""},

@@ -296,6 +296,7 @@ var rules = map[string]rule{
 	"GET /v1/clusters/{id}/recovery":        need(policy.Grant, clusters),
 	"POST /v1/clusters/{id}/recovery":       need(policy.Grant, clusters),
 	"GET /v1/backups/{id}":                  need(policy.View, clusterBackups),
+	"GET /v1/backups/{id}/restore_point":    need(policy.View, clusterBackups),
 	"GET /v1/backups/{id}/content":          need(policy.Use, clusterBackups),
 	"DELETE /v1/backups/{id}":               need(policy.Delete, clusterBackups),
 	"PUT /node/v1/backups/{id}":             {audience: node},

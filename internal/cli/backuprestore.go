@@ -32,7 +32,7 @@ func backupRestore(s *session) *cobra.Command {
 			return usagef("--name and --cluster need --namespace or --volume; for a copy of the whole cluster, use \"pleiad cluster create --from-backup\"")
 		}
 
-		b, target, err := findRestorePoint(ctx, s, c, args[0])
+		b, target, err := findRestorePoint(ctx, s, c, args[0], nil)
 		if err != nil {
 			return err
 		}
@@ -58,7 +58,7 @@ func backupRestore(s *session) *cobra.Command {
 	})
 	c.Long = `Return a cluster to the state in one of its backups. A cluster that works is backed up first, so that
 you can undo this. It keeps its address and its credentials. With --time, name the cluster, and the
-command chooses the backup.
+server chooses the backup.
 
 In Kubernetes, new nodes replace the control plane and the workers that joined or received a
 volume after the backup. Other types, such as databases, load the backup into their running nodes.
@@ -102,47 +102,28 @@ func fillBackup(ctx context.Context, s *session, c *cobra.Command, name string, 
 		return nil
 	}
 
-	name, err := inDeletedProject(ctx, s, c, name)
+	left, err := leftByDeletedProject(ctx, s, name)
 	if err != nil {
 		return err
+	}
+	if i := slices.IndexFunc(left, func(b types.ClusterBackup) bool { return strings.EqualFold(b.Name, name) }); i >= 0 {
+		name, left = left[i].ID, nil
+	}
+	if len(left) > 0 && !timed {
+		return fmt.Errorf("%s is a cluster of the deleted project %s; pass the id of a backup from \"pleiad cluster backup list --deleted\", or --time if the cluster saved its changes",
+			name, left[0].ProjectName)
 	}
 	if spec.Type != "" && !timed {
 		spec.BackupID, err = clusterBackups.optionalID(ctx, s, name)
 		return err
 	}
 
-	b, target, err := findRestorePoint(ctx, s, c, name)
+	b, target, err := findRestorePoint(ctx, s, c, name, left)
 	if err != nil {
 		return err
 	}
 	spec.BackupID, spec.RestoreTime, spec.Type = b.ID, target.String(), cmp.Or(spec.Type, string(b.Type))
 	return nil
-}
-
-// inDeletedProject returns the id of the backup that a name and the command's --time select among those of
-// deleted projects. If there is none, it returns the name.
-func inDeletedProject(ctx context.Context, s *session, c *cobra.Command, name string) (string, error) {
-	left, err := leftByDeletedProject(ctx, s, name)
-	if err != nil || len(left) == 0 {
-		return name, err
-	}
-	if i := slices.IndexFunc(left, func(b types.ClusterBackup) bool { return strings.EqualFold(b.Name, name) }); i >= 0 {
-		return left[i].ID, nil
-	}
-	if !c.Flags().Changed("time") {
-		return "", fmt.Errorf("%s is a cluster of the deleted project %s; pass the id of a backup from \"pleiad cluster backup list --deleted\", or --time if the cluster saved its changes",
-			name, left[0].ProjectName)
-	}
-
-	target, err := restoreTarget(c)
-	if err != nil {
-		return "", err
-	}
-	b, err := chooseBackup(left, target)
-	if err != nil {
-		return "", err
-	}
-	return b.ID, nil
 }
 
 // restoreTarget reads the command's --time.
@@ -156,15 +137,19 @@ func restoreTarget(c *cobra.Command) (model.RestoreTarget, error) {
 }
 
 // findRestorePoint returns the backup that a user names, and the command's --time. With a time, the
-// user can name a cluster instead.
-func findRestorePoint(ctx context.Context, s *session, c *cobra.Command, name string) (b *types.ClusterBackup, target model.RestoreTarget, err error) {
+// user can name a cluster instead. own are its backups if its project is deleted.
+func findRestorePoint(
+	ctx context.Context, s *session, c *cobra.Command, name string, own []types.ClusterBackup,
+) (b *types.ClusterBackup, target model.RestoreTarget, err error) {
 	if c.Flags().Changed("time") {
 		if target, err = restoreTarget(c); err != nil {
 			return nil, target, err
 		}
-		if own, _ := backupsOf(ctx, s, name); len(own) > 0 { // the id of a backup needs no project
-			b, err = chooseBackup(own, target)
-			return b, target, err
+		if len(own) == 0 {
+			own, _ = backupsOf(ctx, s, name) // the id of a backup needs no project
+		}
+		if len(own) > 0 {
+			return chooseBackup(ctx, s, own, target)
 		}
 	}
 	if b, err = clusterBackups.find(ctx, s, name); err != nil {
@@ -192,14 +177,38 @@ func backupsOf(ctx context.Context, s *session, cluster string) ([]types.Cluster
 	return slices.DeleteFunc(all, func(b types.ClusterBackup) bool { return b.ClusterID != cluster && b.ClusterName != cluster }), err
 }
 
-// chooseBackup returns the newest backup before a target. The server checks that its log reaches that far.
-func chooseBackup(all []types.ClusterBackup, target model.RestoreTarget) (*types.ClusterBackup, error) {
-	for _, b := range slices.Backward(all) {
+// chooseBackup asks the server how to reach a target. Clusters that were deleted can have had the same name, so it
+// asks about the one that had a backup last before then.
+func chooseBackup(
+	ctx context.Context, s *session, all []types.ClusterBackup, target model.RestoreTarget,
+) (*types.ClusterBackup, model.RestoreTarget, error) {
+	named := all[0]
+	for _, b := range all {
 		if b.State == types.StateReady && (target.Latest || b.ReceivedTime <= target.Time) {
-			return &b, nil
+			named = b
 		}
 	}
-	return nil, fmt.Errorf("cluster %s has no backup from before %s; see \"pleiad cluster backup times %[1]s\"", all[0].ClusterName, timeText(target.Time))
+
+	api, err := s.conn.api()
+	if err != nil {
+		return nil, target, err
+	}
+	point, err := api.Backups.RestorePoint(ctx, named.ID, target.String())
+	if err != nil {
+		return nil, target, err
+	}
+
+	for _, w := range point.Warnings {
+		_, _ = fmt.Fprintln(s.env.Stderr, "Warning:", oneLine(w.Error()))
+	}
+	switch point.Time {
+	case target.String():
+	case "":
+		target = model.RestoreTarget{}
+	default:
+		target, err = model.ParseRestoreTarget(point.Time, time.Now())
+	}
+	return &point.Backup, target, err
 }
 
 // period is a span of time to which a cluster can be restored.

@@ -9,7 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-func TestTimeChoosesTheBackup(t *testing.T) {
+func TestPeriodsFollowTheLogs(t *testing.T) {
 	backup := func(log string, from, until int64) types.ClusterBackup {
 		return types.ClusterBackup{State: types.StateReady, LogID: log, ReceivedTime: from, RecoverableUntil: until}
 	}
@@ -17,13 +17,16 @@ func TestTimeChoosesTheBackup(t *testing.T) {
 	if got, want := periodsOf(all), []period{{From: 20, Until: 35}, {From: 40, Until: 55}}; !slices.Equal(got, want) {
 		t.Errorf("got the periods %v, want %v", got, want)
 	}
-	for target, want := range map[model.RestoreTarget]int64{{Time: 29}: 20, {Time: 30}: 30, {Time: 52}: 40, {Latest: true}: 40} {
-		if got, err := chooseBackup(all, target); err != nil || got.ReceivedTime != want {
-			t.Errorf("%s: got %+v, %v, want the backup of %d", target, got, err, want)
-		}
-	}
-	if got, err := chooseBackup(all, model.RestoreTarget{Time: 9}); err == nil {
-		t.Errorf("got %+v for a time before all backups, want an error", got)
+}
+
+func TestCopyOmitsWhatEmptyFlagsTurnOff(t *testing.T) {
+	server := newTestServer(t)
+	loggedIn(t, server).mustRun("", "-n", "cluster", "create", "-n", "copy", "-k", "KUBERNETES", "--from-backup", goneID,
+		"--upgrade-window", "", "--deletion-protection=false", "--search-domains", "", "--etcd", "0")
+
+	got := lastRequest[model.ClusterCreateSpec](t, server.requests).Omit
+	if want := []string{"searchDomains", "upgradeWindow", "deletionProtection", "etcdCount"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -43,10 +43,10 @@ var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 			return model.Count(len(b.Replicas), "server")
 		}},
 	}),
-	optional: []column[types.ClusterBackup]{
+	optional: slices.Concat(originalColumns, []column[types.ClusterBackup]{
 		{"Increment of", func(b types.ClusterBackup) string { return b.BaseID }},
 		{"Deletion protection", func(v types.ClusterBackup) string { return onText(v.DeletionProtection) }},
-	},
+	}),
 	forPeople: []column[types.ClusterBackup]{{"Expires", expiryText}},
 	list:      client.Backups.List,
 	get:       client.Backups.Get,

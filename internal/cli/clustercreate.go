@@ -56,6 +56,10 @@ settings of a type, with their defaults.`,
 		if flags.dryRun {
 			return previewCluster(ctx, s, api, project.ID, spec, flags.shape.kind)
 		}
+		if err := announceCopy(ctx, s, api, project.ID, spec); err != nil {
+			return err
+		}
+
 		task, err := api.Clusters.Create(ctx, project.ID, spec)
 		if err != nil {
 			return err
@@ -81,7 +85,7 @@ settings of a type, with their defaults.`,
 	addClusterFlags(s, c, &flags, &spec)
 	flagGroup(c, "Options", addOptionFlags)
 	flagGroup(c, ownFlags, func(f *pflag.FlagSet) {
-		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup to start from; without --worker-count, also with its pools")
+		f.StringVar(&flags.backup, "from-backup", "", "`ID|NAME` of a backup to start from; the cluster is like its original, except for the flags that you pass")
 		f.String("time", "", restoreTimeHelp+"; --from-backup can then name a cluster")
 		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and everything that is missing, and create nothing")
 	})
@@ -180,6 +184,11 @@ func (f *clusterFlags) fill(ctx context.Context, s *session, c *cobra.Command, s
 	}
 	if spec.Egress, err = updatedEgress(types.Egress{}, egress); err != nil {
 		return err
+	}
+	if spec.BackupID != "" {
+		if spec.Omit, err = omitted(c, egress); err != nil {
+			return err
+		}
 	}
 	if spec.Passwords, err = f.egress.passwords(s.prompt); err != nil {
 		return err

@@ -34,6 +34,12 @@ func previewCluster(ctx context.Context, s *session, api *client.Client, project
 	if err := printPreview(s.out, p); err != nil {
 		return err
 	}
+	if spec.BackupID != "" {
+		s.out.say("")
+		if err := printDifferences(s, p.Differences); err != nil {
+			return err
+		}
+	}
 	if len(p.Shortages) > 0 {
 		return fmt.Errorf("the request would be refused:\n%s", joined(p.Shortages, "\n", shortageText))
 	}

@@ -113,9 +113,10 @@ func printLosses(s *session, p *types.ChangePreview) {
 
 // sayUndo names the command that undoes a task, if there is one.
 func sayUndo(p *printer, t types.Task, cluster string) {
-	var backup, deleted string
+	var backup, deleted, at string
 	for _, step := range t.Steps {
 		deleted = cmp.Or(deleted, step.Options[types.OptionUndo])
+		at = cmp.Or(at, step.Options[types.OptionUndoTime])
 		if step.Operation == types.StepLastBackup {
 			backup = step.Options[types.OptionBackup]
 		}
@@ -124,6 +125,8 @@ func sayUndo(p *printer, t types.Task, cluster string) {
 	switch {
 	case deleted != "" && t.State == types.TaskCompleted:
 		p.say("To undo the deletion, run \"pleiad deleted restore %s\"", deleted)
+	case at != "":
+		p.say("To undo the restore, run \"pleiad cluster backup restore %s --time %s\"", cluster, at)
 	case backup == "":
 	case t.Operation == model.OpRestoreData && t.Entity.Kind == "vm":
 		p.say("To undo the restore, run \"pleiad vm backup restore %s\"", backup)

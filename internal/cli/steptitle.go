@@ -28,6 +28,8 @@ func stepTitle(entity types.Entity, operation string) string {
 		return "Reserve quota and capacity"
 	case operation == types.StepLastBackup:
 		return "Take a last backup"
+	case operation == types.StepFirstBackup:
+		return "Back up the result"
 	case operation == types.OpBackUpData:
 		return "Save the contents"
 	case operation == types.StepFetchData:

@@ -194,7 +194,7 @@ func TestClusterBackupOutlivesItsCluster(t *testing.T) {
 	spec.BackupID, spec.ServiceCIDR = backup, "10.51.0.0/16"
 	_, err = w.s.Clusters.CreateCluster(t.Context(), w.Project, spec)
 	controltest.Refused(t, err, model.CodeInvalidEntity)
-	_, err = w.s.Backups.Complete("another project", &spec)
+	_, err = w.s.Backups.Source("another project", spec.BackupID)
 	controltest.Refused(t, err, model.CodeBackupNotFound)
 	spec.ServiceCIDR = ""
 	id = w.create(spec)

@@ -119,7 +119,8 @@ func TestCopyReadsOnlyTheLogOfItsBackup(t *testing.T) {
 	full, increment := w.Done(w.backUp(w.cluster)), w.increment()
 	w.refused(logs.FindChanges(ctx, w.node, "one"), model.CodeBackupNotFound)
 	w.check(w.put("one", "first"))
-	w.check(w.put("one", "forged"))
+	w.check(w.put("one", "first"))
+	w.refused(w.put("one", "other"), model.CodeNameTaken)
 	w.refused(w.put("../one", "x"), model.CodeInvalidEntity)
 	w.refused(w.put("empty", ""), model.CodeInvalidEntity)
 

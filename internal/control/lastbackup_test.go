@@ -153,7 +153,8 @@ func TestBackupBeforeARestoreOutlastsTheSchedule(t *testing.T) {
 	first := w.scheduledAfter(6 * time.Minute)
 	w.unpacked <- nil
 	w.Done(w.restoreTo(first.ID, ""))
-	undo := w.backup(slices.Max(w.completed()))
+	both := slices.Sorted(slices.Values(w.completed()))
+	undo := w.backup(both[len(both)-2]) // the restore has ended with another
 
 	w.scheduledAfter(6 * time.Minute)
 	w.scheduledAfter(6 * day)

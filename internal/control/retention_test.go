@@ -110,7 +110,7 @@ func TestBackupsStayInTheirTenant(t *testing.T) {
 	sibling := w.newProject(w.Tenant, "sibling")
 	foreign := w.newProject(w.Done(w.s.Tenancy.CreateTenant(ctx, model.TenantCreateSpec{Name: "other"})), "foreign")
 	use := func(projectID string) error {
-		_, err := w.s.Backups.Complete(projectID, &model.ClusterCreateSpec{BackupID: b.ID})
+		_, err := w.s.Backups.Source(projectID, b.ID)
 		return err
 	}
 

@@ -32,6 +32,9 @@ func SeverityOf(conditionType string) Severity {
 
 // ActionOf returns what to do about a condition that is not True: its own action, or else a default.
 func ActionOf(cl *model.Cluster, c model.Condition) string {
+	if c.AwaitsFirstBackup() {
+		return cmp.Or(c.Action, named(cl, actionBackUp))
+	}
 	return cmp.Or(c.Action, named(cl, cmp.Or(typeOf(c.Type).Action, actionRepair)))
 }
 

@@ -162,6 +162,9 @@ func (f Facts) conditions() (all []Finding) {
 }
 
 func (f Facts) findingOf(c model.Condition) Finding {
+	if c.AwaitsFirstBackup() && !f.Cluster.BackupSchedule.Disabled {
+		return Finding{Note, "condition", c.Type, c.Status + ": " + c.Message, "Pleiad takes one within five minutes"}
+	}
 	return Finding{SeverityOf(c.Type), "condition", c.Type, c.Status + ": " + cmp.Or(c.Message, c.Reason), ActionOf(f.Cluster, c)}
 }
 

@@ -121,7 +121,7 @@ var Types = []Type{
 	},
 	{
 		Name: model.ConditionBackedUp, Of: "cluster",
-		Meaning: "The last [backup](../use/backups.md) failed, a scheduled one is overdue, none has been taken since a restore, or a lost control plane cannot be rebuilt.",
+		Meaning: "The last [backup](../use/backups.md) failed, a scheduled one is overdue, none has been taken since a restore or a recovery, or a lost control plane cannot be rebuilt.",
 		Action:  "remove the cause, and " + actionBackUp,
 	},
 	{

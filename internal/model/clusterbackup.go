@@ -48,6 +48,7 @@ type ClusterBackup struct {
 	Settings   map[string]string `json:"settings,omitempty" doc:"Values of the settings that the cluster had."`
 	RoleCounts map[string]int    `json:"roleCounts,omitempty" doc:"Numbers of nodes that a cluster from this backup gets, except for the workers."`
 	DataDiskGB int               `json:"dataDiskGb,omitempty" doc:"Size of its data disks, unless they had the size that the type gives each role."`
+	Original   *ClusterOriginal  `json:"original,omitempty" doc:"What else a copy inherits. Backups of v0.6.0 and earlier do not have it."`
 
 	Precedes           string `json:"precedes,omitempty" enum:"deletion,restore" doc:"Set if it is the last backup before its cluster was deleted or restored. It counts as scheduled."`
 	DeletionProtection bool   `json:"deletionProtection,omitempty" doc:"Refuse to delete the backup."`
@@ -60,6 +61,8 @@ type ClusterBackup struct {
 	LogID            string `json:"logId,omitempty" doc:"Change log that continues the backup."`
 	LogOffset        int64  `json:"logOffset,omitempty" client:"-" doc:"Bytes that the change log had received when the backup began."`
 	RecoverableUntil int64  `json:"recoverableUntil,omitempty" doc:"The cluster can be restored to any time from receivedTime to this one, where the change log ends or the next backup takes over."`
+
+	SupersededBy HistoryChange `json:"supersededBy,omitzero" doc:"Set once its cluster has been restored or recovered. The end of its change log is then not the cluster's data."`
 
 	ClusterDeletedTime int64  `json:"clusterDeletedTime,omitempty" doc:"Set once its cluster is deleted. A scheduled backup expires 30 days later."`
 	TenantID           string `json:"tenantId,omitempty" doc:"Set once its cluster is deleted."`
@@ -85,7 +88,7 @@ type ClusterBackupCreateSpec struct {
 
 // ClusterRestoreOperation returns a cluster to the state in one of its backups.
 type ClusterRestoreOperation struct {
-	BackupID string `json:"backupId" minLength:"1"`
+	BackupID string `json:"backupId,omitempty" doc:"Default: the backup that reaches the time."`
 	Time     string `json:"time,omitempty" maxLength:"64" doc:"Replay the change log after the backup up to this time, or to its end with \"latest\"." example:"2027-01-31T08:00:00Z"`
 
 	SkipLastBackup bool `json:"skipLastBackup,omitempty" doc:"Do not back up the cluster's present state first."`

@@ -8,6 +8,8 @@ type ClusterPreview struct {
 	Quota     []QuotaUse      `json:"quota"`
 	Shortages []Error         `json:"shortages" doc:"All reasons why the request would be refused now."`
 
+	Differences []CopyDifference `json:"differences,omitempty" doc:"With backupId: how the cluster differs from the original, apart from its name, addresses and keys."`
+
 	// Incomplete is the error of a request that has no cluster type or subnet to plan with, or nil.
 	Incomplete error `json:"-"`
 }

@@ -30,6 +30,7 @@ type RunningRecovery struct {
 	StartedTime int64    `json:"startedTime" doc:"Milliseconds since the Unix epoch."`
 	Survivors   []string `json:"survivors" doc:"Ids of the nodes that continue alone, in the order in which they start."`
 	Abandoned   []string `json:"abandoned,omitempty" doc:"Ids of the other voters, which are replaced."`
+	LogID       string   `json:"logId,omitempty" doc:"Change log that the recovery has ended, and that a survivor can replay."`
 }
 
 // Rebuilds reports whether there is a restore that replaces nodes.

@@ -155,7 +155,7 @@ type ClusterCreateSpec struct {
 	AntiAffinity       string            `json:"antiAffinity,omitempty" enum:"strict,preferred" doc:"strict: nodes of one role never share a host, and the request fails if there are too few hosts. Default: preferred."`
 	EndpointIP         string            `json:"endpointIp,omitempty" example:"100.64.10.9" doc:"Floating address of the API. It must be an unused address of the subnet. Default: an address from the subnet's range."`
 	RestoreTime        string            `json:"restoreTime,omitempty" maxLength:"64" doc:"With backupId: replay the change log up to this time, or to its end with \"latest\"." example:"2027-01-31T08:00:00Z"`
-	BackupID           string            `json:"backupId,omitempty" doc:"Backup of the same project to start the cluster from. It sets the defaults of version, podCidr, serviceCidr, diskSizeGb, dataDiskGb, settings, roleCounts and the add-ons. Without workerCount, the cluster also gets its pools."`
+	BackupID           string            `json:"backupId,omitempty" doc:"Backup of the same project to start the cluster from. The cluster is like the backup's original in all that the request leaves out. With workerCount, it does not get the original's pools."`
 	WorkerFlavor       string            `json:"workerVmFlavor,omitempty"`
 	DiskSizeGB         int               `json:"diskSizeGb,omitempty" minimum:"8" maximum:"65536" doc:"Size of each node's root disk, including nodes that are added later. Default: 8."`
 	PodCIDR            string            `json:"podCidr,omitempty" example:"10.244.0.0/16"`
@@ -172,6 +172,8 @@ type ClusterCreateSpec struct {
 	RoleCounts  map[string]int    `json:"roleCounts,omitempty" maxProperties:"16" doc:"Numbers of nodes by the names of the type's roles."`
 	RoleFlavors map[string]string `json:"roleFlavors,omitempty" maxProperties:"16" doc:"Flavors by the names of the type's roles. They take precedence over all other flavors."`
 	DataDiskGB  int               `json:"dataDiskGb,omitempty" minimum:"1" maximum:"65536" doc:"Size of the data disks of the roles that have one."`
+
+	Omit []string `json:"omit,omitempty" maxItems:"16" doc:"With backupId: what the cluster does not inherit. Each is the name of an option or of a field of egress, or additionalSubnetIds or etcdCount."`
 
 	Cold bool `json:"cold,omitempty" doc:"Build the cluster even if a warm one fits."`
 

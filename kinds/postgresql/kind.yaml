@@ -95,6 +95,7 @@ defaults:
   symptoms:
     no-quorum: {cause: its etcd has no quorum, advice: start the other servers' hosts}
     stale: {cause: it is too far behind the primary to catch up, permanent: true, remedy: rejoin}
+    superseded: {cause: a restore or a recovery has replaced its data, permanent: true, remedy: rejoin}
     hung: {cause: its PostgreSQL does not answer new clients, remedy: rejoin}
     paused: {cause: it allows fewer connections than the primary and cannot follow it, permanent: true, remedy: rejoin}
     copying: {cause: it is copying the database, working: true}
@@ -103,6 +104,10 @@ defaults:
     no-room:
       cause: its data disk is too full for PostgreSQL to start
       advice: run 'pleiad cluster update NAME --data-disk-size GB', or drop tables on the primary; see /manual/use/postgresql on the server
+    summarizer:
+      cause: its WAL summarizer is stuck, so incremental backups fail
+      advice: wait two minutes, in which the node restarts it
+      degraded: true
     crowded:
       cause: all its connections are in use
       advice: close idle connections, use the pool on port 6432, or run 'pleiad cluster update NAME --set maxConnections=NUMBER'
@@ -133,8 +138,8 @@ roles:
     missing: scripts/missing.sh
     putBack: scripts/put-back.sh
     complete: scripts/complete.sh
-    drain: scripts/drain.sh
-    revive: {run: scripts/revive.sh, timeout: 1800}
+    drain: {run: scripts/drain.sh, timeout: 300}
+    revive: {run: scripts/revive.sh, timeout: 43200} # it can replay a long change log
     demote: scripts/demote.sh
     forget: scripts/forget.sh
     backup: {run: scripts/backup.sh, timeout: 43200}

@@ -166,7 +166,8 @@ sql -d english -c "SELECT 'sorted', 'a' < 'B'"`)
 }
 
 // replicateLogically subscribes one database to another, through two changes of the primary.
-func replicateLogically(t *testing.T, d database) {
+// subscribe lets the database mirror follow the table events, through a failover slot.
+func subscribe(t *testing.T, d database) {
 	const table = " -c 'CREATE TABLE events (name text PRIMARY KEY)'"
 	cdc := d.login(t, "cdc", "replication")
 	d.expect(t, "subscribed", `set -e
@@ -175,11 +176,20 @@ source=$(`+cdc+`sql -c "SELECT pg_create_logical_replication_slot('mirror', 'pgo
 echo "host=$PGHOST dbname=app user=$PGUSER password=$PGPASSWORD")
 sql -d mirror`+table+` -c "CREATE SUBSCRIPTION mirror CONNECTION '$source' PUBLICATION events WITH (create_slot = false, failover = true)"
 echo subscribed`)
+}
+
+func (d database) awaitSyncedSlot(t *testing.T) {
+	t.Helper()
+	for _, standby := range d.others(t, d.holder(t)) {
+		d.awaitOn(t, standby, psqlAsRoot+"-c 'SELECT slot_name FROM pg_replication_slots WHERE synced AND NOT temporary' | grep mirror")
+	}
+}
+
+func replicateLogically(t *testing.T, d database) {
+	subscribe(t, d)
 	for round := range 3 {
 		if round > 0 {
-			for _, standby := range d.others(t, d.holder(t)) {
-				d.awaitOn(t, standby, psqlAsRoot+"-c 'SELECT slot_name FROM pg_replication_slots WHERE synced AND NOT temporary' | grep mirror")
-			}
+			d.awaitSyncedSlot(t)
 			d.switchOver(t)
 		}
 		event := fmt.Sprint("event", round)

@@ -56,7 +56,7 @@ func (d database) inCopy(t *testing.T, flags []string, inspect func()) {
 	d.b.run(t, 15*time.Minute, append([]string{"cluster", "create", "-n", twin, "-i", d.images[0], "-v", "small", "--role", "server=1"}, flags...)...)
 	d.client.connect(t, twin)
 	inspect()
-	d.b.run(t, 10*time.Minute, "cluster", "delete", twin, "--delete-volumes")
+	d.b.run(t, 10*time.Minute, "cluster", "delete", twin, "--delete-volumes", "--skip-last-backup")
 }
 
 // awaitSaved waits until the change log has all that was written.

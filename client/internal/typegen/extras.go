@@ -10,7 +10,7 @@ var extras = []string{
 
 	// Values of fields. One constant stands for its group.
 	"AddOnPending", "ClientDir", "FlavorVM", "MachineDriver", "NoAddressLimit", "OptionChange", "OptionUpgradeTask", "OrphanUnknown", "QuotaTicket", "ServiceGroup", "SetupHost", "UsageCloud",
-	"OptionBackup", "OptionUndo", "PrecedesDeletion", "StepLastBackup",
+	"OptionBackup", "OptionUndo", "PrecedesDeletion", "StepLastBackup", "StepFirstBackup", "OptionUndoTime",
 
 	"OpBackUpData", "PartVolume", "ConsistencyUnused", "DataSchedule.IsOn", "DataSchedule.Kept",
 	"BackupSchedule.Interval", "BackupSchedule.Kept",

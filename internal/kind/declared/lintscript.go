@@ -13,8 +13,9 @@ var (
 	templateField = regexp.MustCompile(`\{\{-? *(?:\w+ )?(\.(?:Node|Subject|Leader)\.(?:Name|Address|Role|Number)|\.(?:Cluster|Settings|Nodes|Members)\.\w+|\.Secret\b)`)
 	anyVariable   = regexp.MustCompile(`\$\{?([A-Z]{5,7}_[A-Z_]+)`)
 	// observing matches the scripts that report through their output, and so must go on after a failure.
-	observing   = regexp.MustCompile(`\.(check|survey|duty|metrics|missing|review)$`)
-	aboutBackup = regexp.MustCompile(`\.(backup|unpack|restore)$`)
+	observing     = regexp.MustCompile(`\.(check|survey|duty|metrics|missing|review)$`)
+	aboutBackup   = regexp.MustCompile(`\.(backup|unpack|restore)$`)
+	aboutRecovery = regexp.MustCompile(`\.revive$`)
 )
 
 func (l *linter) script(s *script) {
@@ -69,6 +70,7 @@ func (l *linter) line(s *script, f fragment, text string) (certain bool, problem
 		case strings.Contains(text, "${"+name+":"): // the script expects that it may be empty
 		case strings.HasPrefix(short, "SUBJECT_") && !l.serves(s, f, aboutSubject):
 			return f.file == s.main, name + " is empty here, because only drain, demote, forget, return, bequeath and inherit have a subject; use a variable without SUBJECT_"
+		case short == "RESTORE_ID" && l.serves(s, f, aboutRecovery):
 		case slices.Contains([]string{"BACKUP_ID", "BACKUP_BASE", "RESTORE_ID", "RESTORE_TIME"}, short) && !l.serves(s, f, aboutBackup):
 			return doubt, name + " is empty outside backup, unpack and restore; remove it"
 		}

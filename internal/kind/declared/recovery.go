@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
@@ -27,7 +28,9 @@ func (r restorer) PlanRebuild(v kind.View, b *model.ClusterBackup, _ kind.Origin
 }
 
 func (c *cluster) reviveStep(n *node) plan.Step {
-	return c.roleOf(n).Revive.step(c.scopeOf(n), "", "Continue as the only "+n.Spec.Role)
+	in := c.scopeOf(n)
+	in.backup.restore = fmt.Sprint(c.View.Cluster.Recovery.StartedTime)
+	return c.roleOf(n).Revive.step(in, "", "Continue as the only "+n.Spec.Role)
 }
 
 // awaitsData reports whether a cluster that is being rebuilt is still empty.

@@ -3,6 +3,7 @@ package declared_test
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/kind"
@@ -25,8 +26,18 @@ type database struct {
 
 var databases = []database{
 	{folder: "postgresql", changed: map[string]string{"maxConnections": "200", "workMemMb": "8"}, mended: map[string]string{
-		"mend": "it drops only idle replication slots that backups have left behind",
-		"save": "a running backup keeps its step, and later ones drop their slot",
+		"mend":         "it drops only idle replication slots that backups have left behind, and restarts the loop that marks the log",
+		"mend-stage":   "it writes only to Pleiad's own folder",
+		"mend-install": "it replaces scripts and a unit, and restarts no service",
+		"files":        "Patroni gets another script before promotions, and HAProxy a stricter check",
+		"reload":       "Patroni, PgBouncer and HAProxy keep their connections",
+		"save":         "a running backup keeps its step, and later ones drop their slot",
+		"serve":        "a node that has served keeps its step",
+		"drain":        "it does nothing if the primary has already changed",
+		"unpack":       "it leaves the running database alone",
+		"load":         "a restore that has loaded keeps its step, and the script continues one that has not",
+		"restored":     "it only waits, unless the node has the former data",
+		"revive":       "a survivor that serves keeps its step, and the script is safe to repeat",
 	}},
 	{folder: "valkey", changed: map[string]string{"evictionPolicy": "allkeys-lru"}},
 }
@@ -68,7 +79,8 @@ func TestMendsChangeOnlyDeclaredSteps(t *testing.T) {
 			was, is := stepsOfALife(t, new(declared.Library), image), stepsOfALife(t, r.Library, image)
 			for step := range is {
 				if !was[step] {
-					differing[step.id] = true
+					id, _, _ := strings.Cut(step.id, "/") // the rest names a node or a time
+					differing[id] = true
 				}
 			}
 		}

@@ -5,6 +5,8 @@
 set -eo pipefail
 # shellcheck source=kinds/postgresql/files/usr/local/lib/postgresql.sh
 . /usr/local/lib/postgresql.sh
+# shellcheck source=/dev/null
+. /etc/patroni/etcdctl.env
 . scripts/slots.sh
 work=/data/backup manifests=/var/lib/pleiad/manifests
 
@@ -32,6 +34,7 @@ write_log() {
   last=pg_wal/$(printf %08X "$timeline" $((segment >> 8)) $((segment & 255))).lz4
   await_log "$last"
   kill "$receiver"
+  etcdctl put /saved/backup "$(basename "$last" .lz4)" >/dev/null || true # see report_fork
   for file in pg_wal/*.lz4; do
     [[ ! $file > $last ]] || break
     zstd --decompress --quiet --rm "$file"
@@ -59,3 +62,4 @@ await_log 'pg_wal/*.partial'
 # Pleiad builds on a backup for a week at most.
 find $manifests -type f -mtime +7 -delete
 [ -n "$PLEIAD_BACKUP_BASE" ] || mv backup_manifest "$manifests/$PLEIAD_BACKUP_ID"
+rm -rf /data/.pleiad/damaged/before-restore-*

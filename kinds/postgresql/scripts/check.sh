@@ -19,18 +19,26 @@ damaged() {
 # Patroni keeps its connection, so only a new one shows what a client gets.
 try_connection() {
   answer=$(sql "SELECT CASE WHEN pg_is_in_recovery() AND pg_is_wal_replay_paused() THEN 'paused'
-    WHEN count(*) > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int THEN 'crowded' ELSE 'fine' END
+    WHEN count(*) > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int THEN 'crowded'
+    WHEN EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'WalSummarizerError') THEN 'summarizer' ELSE 'fine' END
     FROM pg_stat_activity WHERE backend_type = 'client backend'" 2>&1) || true
   case $answer in
     paused) echo paused ;;
-    fine) [ ! -s /run/postgresql-space.conf ] || echo full ;;
+    fine | summarizer) if [ -s /run/postgresql-space.conf ]; then echo full; else [ "$answer" = fine ] || echo summarizer; fi ;;
     crowded | *"too many clients"*) echo crowded ;;
     *) if damaged; then echo damaged; else echo hung; fi ;;
   esac
 }
 
-if [ "$PLEIAD_ROLE" = server ] && ! etcdctl --command-timeout 3s get health >/dev/null 2>&1; then
+# superseded succeeds if the node was cut off during a restore or a recovery. The file spares most calls.
+superseded() { [ -n "$lineage" ] && ! grep -qsxF "$lineage" /data/postgresql/pleiad.lineage && ! has-current-data; }
+
+if ! lineage=$(etcdctl --command-timeout 3s get --prefix --print-value-only /lineage/ 2>/dev/null) && [ "$PLEIAD_ROLE" = server ]; then
   echo no-quorum
+  exit
+fi
+if superseded; then
+  echo superseded
   exit
 fi
 case $(state 2>/dev/null) in
@@ -38,9 +46,7 @@ case $(state 2>/dev/null) in
   stale) echo stale ;;
   "creating replica") echo copying "$(progress)" ;;
   running)
-    if ! has-current-data; then # it was cut off during a restore
-      echo stale
-    elif advances; then
+    if advances; then
       echo recovering "$(progress)"
     else
       echo it does not follow a primary

@@ -1,10 +1,19 @@
 #!/bin/sh
-# Switches over to this node, which stays, if the subject is the primary.
+# Switches over if the subject is the primary. This node stays, so it takes over unless only another has all slots.
 . scripts/common.sh
-handed_over() {
-  primary=$(patroni /cluster | jq -er '.members[] | select(.role == "leader") | .name') || return
-  [ "$primary" = "$PLEIAD_SUBJECT_NAME" ] || return 0
-  patroni /switchover --max-time 60 --data "{\"leader\": \"$primary\", \"candidate\": \"$PLEIAD_NAME\"}"
-  return 1
+. scripts/handover.sh
+
+find_heir() {
+  if [ "$PLEIAD_FORCE" = true ] || keeps_slots 2>/dev/null; then echo "$PLEIAD_NAME"; else heirs 2>/dev/null | grep -m 1 .; fi
 }
-[ "$PLEIAD_SUBJECT_NAME" = "$PLEIAD_NAME" ] || await handed_over
+handed_over() {
+  present=$(primary name) || return
+  [ "$present" != "$PLEIAD_SUBJECT_NAME" ] || switched_to "$1"
+}
+
+[ "$PLEIAD_SUBJECT_NAME" != "$PLEIAD_NAME" ] || exit 0
+await primary name
+[ "$output" = "$PLEIAD_SUBJECT_NAME" ] || exit 0
+
+await find_heir 2>/dev/null || refuse ", or resume the cluster with --force"
+await handed_over "$output"

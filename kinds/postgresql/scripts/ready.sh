@@ -9,6 +9,12 @@ if [ ! -e /data/postgresql/global/pg_control ]; then
   exit 1
 fi
 
+if ! has-current-data; then
+  systemctl restart patroni.service
+  echo "PostgreSQL does not serve yet; a restore or a recovery has replaced its data" >&2
+  exit 1
+fi
+
 state=$(state)
 if [ "$state" = serving ]; then
   standby=$(sql 'SELECT pg_is_in_recovery()')

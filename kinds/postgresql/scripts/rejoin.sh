@@ -1,8 +1,9 @@
 #!/bin/sh
-# Mends a node that is stale, has paused or hangs.
+# Mends a node that is superseded or stale, has paused or hangs.
 . scripts/common.sh
+has-current-data || exec systemctl restart patroni.service
 state=$(state)
-if [ "$state" = stale ] || ! has-current-data; then
+if [ "$state" = stale ]; then
   recopy
   exit
 fi

@@ -1,9 +1,10 @@
 #!/bin/bash
 # These functions run a PostgreSQL of its own on the folder $new, which only its superuser can reach.
-# shellcheck disable=SC2154 # unpack.sh sets the variables
+# shellcheck disable=SC2154 # unpack.sh and revive.sh set the variables
 
 query() { as_postgres "$bin/psql" --host "$work" --no-psqlrc --quiet --no-align --tuples-only --command "$1"; }
 stop_replay() { as_postgres "$bin/pg_ctl" stop --silent --pgdata "$new" --timeout 3600 --mode "$1"; }
+control() { "$bin/pg_controldata" "$new" | sed -n "s/^$1: *//p"; }
 fetched() { sed -nE 's/.*restored log file "([0-9A-F]{24})".*/\1/p' "$work/log"; }
 
 fail_replay() {
@@ -18,7 +19,7 @@ replay() {
   echo 'local all postgres peer' | as_postgres tee "$work/hba" >/dev/null
   as_postgres touch "$new/recovery.signal"
   as_postgres "$bin/postgres" -D "$new" --config_file=/dev/null --hba_file="$work/hba" --listen_addresses= --unix_socket_directories="$work" \
-    --max_connections="$PLEIAD_SETTING_MAX_CONNECTIONS" --wal_level=logical --min_wal_size=32MB --max_wal_size=64MB \
+    --max_connections="$PLEIAD_SETTING_MAX_CONNECTIONS" --max_replication_slots=64 --wal_level=logical --min_wal_size=32MB --max_wal_size=64MB \
     --hot_standby=off --autovacuum=off --max_logical_replication_workers=0 --restart_after_crash=off \
     --recovery_target_action=promote --restore_command=false "$@" >"$work/log" 2>&1 &
   until grep -qs ^ready "$new/postmaster.pid"; do
@@ -27,12 +28,29 @@ replay() {
   done
 }
 
-# replay_changes [TARGET...] also replays the change log. PostgreSQL cannot tell a gap from the end of
-# the log, and fails if no commit follows the target. Pleiad's last mark tells these cases apart.
+# replay_log POSITION [SETTING...] also replays the change log, along the timeline of a mark. The log can have a
+# newer one that never became the database's history.
+replay_log() {
+  timeline=$((16#${1:0:8}))
+  own=$({ control "Latest checkpoint's TimeLineID" && control "Min recovery ending loc's timeline"; } | sort -n | tail -n 1)
+  ((timeline > own)) || timeline=current
+  replay --restore_command="/usr/local/sbin/fetch-log $(lineage_of "$new")-%f %p" --recovery_target_timeline=$timeline "${@:2}"
+}
+
+# end_replay stops the server, and gives its database a new lineage.
+end_replay() {
+  stop_replay fast
+  echo "$PLEIAD_RESTORE_ID" | as_postgres tee "$new/pleiad.lineage.new" >/dev/null
+  sync "$new/pleiad.lineage.new"
+  mv "$new/pleiad.lineage.new" "$new/pleiad.lineage"
+}
+
+# replay_changes [TARGET...] replays the change log for a restore. PostgreSQL cannot tell a gap from the end
+# of the log, and fails if no commit follows the target. Pleiad's last mark tells these cases apart.
 replay_changes() {
   marked=$(pleiad-agent changes await)
   included=$(find "$new/pg_wal" -maxdepth 1 -regextype egrep -regex '.*/[0-9A-F]{24}' -printf '%f\n')
-  if replay --restore_command="/usr/local/sbin/fetch-log $(lineage_of "$new")-%f %p" "$@"; then
+  if replay_log "${marked:-00000000}" "$@"; then
     [ $# != 0 ] || check_complete
     return
   fi

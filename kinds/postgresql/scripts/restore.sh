@@ -1,30 +1,58 @@
 #!/bin/sh
-# Makes this node the primary of the database that unpack.sh has built. The other nodes discard their
-# data, even those that are down now; see has-current-data.
+# Makes this node the primary of the database that unpack.sh has built.
 . scripts/common.sh
 # shellcheck source=kinds/postgresql/files/usr/local/lib/postgresql.sh
 . /usr/local/lib/postgresql.sh
-new=/data/restored
-no_primary() { [ "$(etcdctl get /service/main/leader --write-out json | jq '.count // 0')" = 0 ]; }
-all_stopped() { members=$(etcdctl get --prefix --print-value-only /service/main/members/) && echo "$members" | jq -es 'all(.state == "stopped")'; }
-# Patroni exits on every node whose database has another system identifier than this one.
-require() { await etcdctl put /restored "$1" && await etcdctl put /service/main/initialize "$1"; }
+. scripts/handover.sh
+. scripts/history.sh
+new=/data/restored aside=/data/.pleiad/damaged
+# This file says that the node was the last primary, in case the script runs again.
+was_last=/var/lib/pleiad/last-primary
+
+has_change_log() { ! pleiad-agent changes has no-such-file; }
+
+# Only the primary has every commit, so this node becomes that before the writes stop.
+become_last_primary() {
+  primary name >/dev/null && await switched_to "$PLEIAD_NAME" && await patroni /primary || return 0
+  as_postgres $bin/psql --no-psqlrc --quiet --command CHECKPOINT || true # keeps the shutdown short
+  echo "$PLEIAD_RESTORE_ID" >$was_last
+}
+
+# end_history saves every commit, so that a restore can undo this one. It sets saved.
+end_history() {
+  saved=true
+  if has_change_log; then
+    become_last_primary
+    stop_databases
+    grep -qsxF "$PLEIAD_RESTORE_ID" $was_last && as_postgres /usr/local/sbin/save-last-changes || saved=false
+  else
+    stop_databases
+  fi
+  await pleiad-agent changes close
+}
+
+# set_aside keeps the old database until the next backup, or for good if it has unsaved commits.
+set_aside() {
+  [ -d $data ] || return 0
+  mkdir -p $aside
+  if [ $saved = false ]; then
+    mv $data "$aside/$(date --utc +%Y%m%d-%H%M%S)"
+  elif [ "$(df --output=pcent /data | tr -dc 0-9)" -le 70 ]; then
+    mv --backup=numbered --no-target-directory $data "$aside/before-restore-$PLEIAD_RESTORE_ID"
+  else
+    rm -rf $data
+  fi
+}
 
 cd /
-await pleiad-agent changes close
-systemctl stop patroni.service
+await etcdctl del /recovered
 if [ -d $new ]; then
-  await etcdctl del --prefix /lineage/
-  await etcdctl put "/lineage/$(identifier_of $new)" "$PLEIAD_RESTORE_ID"
-  rm -rf $data
+  end_history
+  announce_lineage $new
+  set_aside
   mv $new $data
 fi
 [ "$(lineage_of $data)" = "$PLEIAD_RESTORE_ID" ] || { echo "the unpacked database is gone; restore the backup again" >&2 && exit 1; }
 
-require "$PLEIAD_RESTORE_ID" # no database has this one
-await no_primary
-await all_stopped
-for key in sync status history failsafe; do await etcdctl del "/service/main/$key"; done
-require "$(identifier_of $data)"
-systemctl start patroni.service
-await patroni /primary
+stop_databases
+lead

@@ -1,19 +1,46 @@
-#!/bin/sh
-# Makes this node the only member of etcd, and the primary.
+#!/bin/bash
+# Makes this node the only member of etcd, and the primary of a new lineage.
 . scripts/common.sh
-[ -e /data/postgresql/global/pg_control ] || { echo "this node has no complete copy of the database" >&2 && exit 1; }
-force=/run/systemd/system/etcd.service.d/alone.conf
+# shellcheck source=kinds/postgresql/files/usr/local/lib/postgresql.sh
+. /usr/local/lib/postgresql.sh
+. scripts/history.sh
+. scripts/replay.sh
+work=/data/reviving new=$data force=/run/systemd/system/etcd.service.d/alone.conf
 relax() { rm -f $force && systemctl daemon-reload; }
 
-systemctl stop patroni.service
-trap relax EXIT
-printf '[Service]\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\n' | install -D --mode 0644 /dev/stdin $force
-systemctl daemon-reload
-systemctl restart etcd.service
-await etcdctl endpoint health
-relax
+# catch_up replays the saved changes that had not reached this node. Only a standby knows how far its files
+# are, and PostgreSQL refuses changes that do not continue them.
+catch_up() {
+  [[ $(control 'Database cluster state') =~ ^(shut down in|in archive)\ recovery$ ]] || return
+  await pleiad-agent changes await && [ -n "$output" ] || return
+  replay_log "$output" || { tail -n 5 $work/log >&2 && return 1; }
+}
 
-# These keys would tell Patroni that a lost node has newer data.
-for key in sync status failsafe failover leader members/; do etcdctl del --prefix "/service/main/$key"; done
-systemctl start patroni.service
-until patroni /primary >/dev/null 2>&1; do sleep 1; done
+begin_lineage() {
+  stop_replay immediate 2>/dev/null || true # that of an earlier run
+  install -d -o postgres -g postgres -m 700 $work
+  rm -f $data/postmaster.pid $data/standby.signal
+  catch_up || replay --recovery_target_timeline=current || fail_replay
+  end_replay
+}
+
+leave_old_members() {
+  printf '[Service]\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\n' | install -D --mode 0644 /dev/stdin $force
+  systemctl daemon-reload
+  systemctl restart etcd.service
+  await etcdctl endpoint health
+  relax
+}
+
+[ -e $data/global/pg_control ] || { echo "this node has no complete copy of the database" >&2 && exit 1; }
+cd /
+systemctl stop patroni.service
+trap 'relax; rm -rf $work' EXIT
+[ "$(lineage_of $data)" = "$PLEIAD_RESTORE_ID" ] || begin_lineage
+leave_old_members
+
+stop_databases
+await etcdctl put /recovered "$PLEIAD_RESTORE_ID"
+announce_lineage $data
+await etcdctl del /service/main/leader
+lead

@@ -1,11 +1,8 @@
 #!/bin/sh
 . scripts/common.sh
-leads() {
-  primary=$(patroni /cluster | jq -er '.members[] | select(.role == "leader") | .name') || return
-  [ "$primary" != "$PLEIAD_NAME" ] || return 0
-  patroni /switchover --max-time 60 --data "{\"leader\": \"$primary\", \"candidate\": \"$PLEIAD_NAME\"}"
-  return 1
-}
+. scripts/handover.sh
 has_address() { ip -o address show to "$PLEIAD_ENDPOINT" | grep .; }
-await leads
+
+await keeps_slots 2>/dev/null || refuse "$(heirs | sed -n '1s/^/, or pass --node /p')"
+await switched_to "$PLEIAD_NAME"
 await has_address

@@ -55,7 +55,6 @@ case $PLEIAD_RESTORE_TIME in
 esac
 # A restored subscription would miss changes, or take them from the original cluster.
 query 'UPDATE pg_catalog.pg_subscription SET subenabled = false'
-stop_replay fast
-echo "$PLEIAD_RESTORE_ID" | as_postgres tee $new/pleiad.lineage >/dev/null
+end_replay
 mv $new /data/restored
 sync --file-system /data

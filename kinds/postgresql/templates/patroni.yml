@@ -40,7 +40,7 @@ postgresql:
   use_unix_socket_repl: true
   remove_data_directory_on_rewind_failure: true
   basebackup: {checkpoint: fast, sync-method: syncfs} # one flush instead of one for each file
-  pre_promote: /usr/local/sbin/has-current-data
+  pre_promote: sh -c '/usr/local/sbin/tend-summarizer promotion; /usr/local/sbin/has-current-data'
   before_stop: /usr/local/sbin/dismiss-consumers
   callbacks: {on_start: /usr/local/sbin/assume-role, on_restart: /usr/local/sbin/assume-role, on_role_change: /usr/local/sbin/assume-role}
   authentication:

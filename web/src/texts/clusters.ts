@@ -125,6 +125,13 @@ export const clusterTexts = {
     strictHint: "Two nodes with the same role never share a host",
     fits: (nodes: number) => `There is room for ${count(nodes, "node")}`,
     invalid: "Correct the marked field",
+    differences: {
+      title: "Differences from the original",
+      always: "The copy gets its own name, addresses and keys.",
+      what: "What",
+      original: "Original",
+      copy: "Copy",
+    },
     fromBackup: (name: string, time?: string) =>
       `The cluster will start from the backup ${name}${time ? `, with the changes up to ${time}` : ""}`,
     restorePools: "Restore the node pools of the backup",

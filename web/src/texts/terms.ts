@@ -87,6 +87,7 @@ export const terms: Dictionary = {
   FETCH_DATA: "Fetch the backup",
   REPLACE_DATA: "Put it in place",
   LAST_BACKUP: "Take a last backup",
+  FIRST_BACKUP: "Back up the result",
   RESTORE_CLUSTER_VERIFY_BACKUP: "Verify the backup",
   RESUME_HOST: "Return host to service",
   SETUP_ETCD: "Start etcd",

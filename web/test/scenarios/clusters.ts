@@ -230,6 +230,9 @@ export default [
       await button(page, "Restore into a new cluster").click();
       await see(page, "--from-backup");
       await fill(page, { Name: "twin" });
+      await page.getByText("More options").click();
+      await fill(page, { "Root disk": "12" });
+      await see(card(page, "Differences from the original"), "12 GB");
       await button(page, "Create cluster").click();
       await seeState(page, "Ready");
       await remove(page, "twin");

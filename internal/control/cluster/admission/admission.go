@@ -9,6 +9,8 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
+	"github.com/pleiad/pleiad/internal/control/cluster/copies"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -22,9 +24,8 @@ type Backups interface {
 	Limit() (bytes int64, advice string, err error)
 	// NewRestore returns the restore of a backup, up to a time in its change log unless that is "".
 	NewRestore(b *model.ClusterBackup, time string) (*model.RunningRestore, error)
-	// Complete fills in the defaults that follow from the spec's backup, whatever the kind, and
-	// returns the backup.
-	Complete(projectID string, spec *model.ClusterCreateSpec) (*model.ClusterBackup, error)
+	// Source returns what a cluster of a project can inherit from a backup.
+	Source(projectID, backupID string) (copies.Source, error)
 	// CopySettings gives a planned cluster the backup's pools of workers, unless the spec has their
 	// number, and adds the backup's add-on values to those in the spec.
 	CopySettings(cl *model.Cluster, image *model.NodeImage, spec *model.ClusterCreateSpec) error
@@ -105,6 +106,14 @@ func succeed(ctx context.Context, r *Request, old *model.VM) error {
 	r.cost, r.replacing = nil, true
 	r.Disks.AvoidCopy(r.Store, r.nodes[0], func() bool { return r.Ledger.CheckCapacity(ctx, r.placement()) == nil })
 	return nil
+}
+
+// HistoryWarnings says so if a new cluster gets data that its original has discarded.
+func HistoryWarnings(r *Request) []model.Error {
+	if r.cluster.Restore == nil {
+		return nil
+	}
+	return changelogs.Warnings(&r.source.Backup, r.cluster.Restore.Target)
 }
 
 // AddressProperty returns the extended property that holds a floating address of a kind.

@@ -66,14 +66,10 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	if err != nil {
 		return err
 	}
-	backup := &model.ClusterBackup{}
-	if spec.BackupID != "" {
-		if backup, err = r.Backups.Complete(r.project.ID, &spec); err != nil {
-			return err
-		}
-	} else if spec.RestoreTime != "" {
-		return model.Errorf(model.CodeInvalidEntity, "restoreTime needs a backupId").WithAction("name a backup or its cluster with --from-backup")
+	if err := inherit(r, &spec); err != nil {
+		return err
 	}
+	backup := &r.source.Backup
 	if err := r.chooseKind(t, spec); err != nil {
 		return err
 	}
@@ -92,6 +88,7 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 			return err
 		}
 		cl.Restore.Copy = true
+		r.source.Schedule(cl)
 		cl.MaintenanceTime = r.Now() // reinstalls the add-ons that are in the backup
 	}
 	if cl.DiskSizeGB != 0 && cl.DiskSizeGB < model.RootDiskGB {
@@ -104,7 +101,7 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 		cl.ExtendedProperties = map[string]string{}
 	}
 	delete(cl.ExtendedProperties, propertyPassword)
-	if err := r.chooseRoles(&spec, backup); err != nil {
+	if err := r.chooseRoles(&spec); err != nil {
 		return err
 	}
 	if err := chooseSettings(cl, kind.Describe(r.kind), spec, backup); err != nil {
@@ -128,6 +125,22 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	}
 	endpoint := cmp.Or(spec.EndpointIP, cl.ExtendedProperties[propertyMasterIP], cl.ExtendedProperties[AddressProperty(kind.EndpointAddress)])
 	return r.chooseEndpoint(endpoint, spec.EndpointInRange)
+}
+
+// inherit completes a spec from its backup, if it has one.
+func inherit(r *Request, spec *model.ClusterCreateSpec) (err error) {
+	switch {
+	case spec.BackupID != "":
+	case spec.RestoreTime != "":
+		return model.Errorf(model.CodeInvalidEntity, "restoreTime needs a backupId").WithAction("name a backup or its cluster with --from-backup")
+	default:
+		return nil
+	}
+
+	if r.source, err = r.Backups.Source(r.project.ID, spec.BackupID); err != nil {
+		return err
+	}
+	return r.source.Complete(r.types(), r.project, spec)
 }
 
 // listNodes lets the kind complete and validate the cluster, and list its nodes.
@@ -201,6 +214,7 @@ func ChooseImage(types deployment.Types, t model.ClusterType, spec model.Cluster
 	switch {
 	case spec.ImageID != "":
 		id = spec.ImageID
+	case spec.BackupID != "" && hasVersion(types, id, spec.Version): // a copy whose original's image is gone
 	case spec.Version != "":
 		images, _, err := store.Images.List(types.Store, store.Query{})
 		if err != nil {
@@ -213,6 +227,11 @@ func ChooseImage(types deployment.Types, t model.ClusterType, spec model.Cluster
 		}
 	}
 	return deployment.NodeImage(types.Store, id, t)
+}
+
+func hasVersion(types deployment.Types, imageID, version string) bool {
+	img, err := store.Images.Get(types.Store, imageID)
+	return err == nil && img.Node != nil && SameVersion(img.Node.Version, version)
 }
 
 // CheckProvider verifies that the cluster named as provider has service nodes, has been ready,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -47,6 +48,7 @@ func (c *Planner) Preview(ctx context.Context, projectID string, spec model.Clus
 	}
 	p = model.ClusterPreview{Cluster: *r.cluster, Cost: r.cost.Lines(), Nodes: []model.NodePreview{}, Shortages: []model.Error{}}
 	p.Cluster.ID, p.Cluster.CreatedTime = "", 0
+	p.Differences = r.source.Differences(kind.Describe(r.kind), r.cluster)
 	if len(r.absent) > 0 {
 		p.Incomplete = r.refuseIncomplete(ctx)
 	}

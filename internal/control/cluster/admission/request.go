@@ -10,6 +10,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/copies"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
@@ -26,7 +27,8 @@ type Request struct {
 	// NodeCost is the part of Cost that the cluster holds. Each data disk holds its own.
 	NodeCost quota.Set
 	// Disks are the data disks of the nodes.
-	Disks datadisks.Order
+	Disks  datadisks.Order
+	source copies.Source
 	// Accounts are those of a new cluster at registries and proxies.
 	Accounts model.Accounts
 

@@ -16,9 +16,9 @@ import (
 // maxAddressProperties is the highest N in the extended properties ROLE_ipN.
 const maxAddressProperties = 9
 
-// chooseRoles gives the cluster a group for each role of its kind. A group's size comes from the
-// spec, the backup or the kind, in this order. It sets spec.WorkerCount unless the backup's pools apply.
-func (r *Request) chooseRoles(spec *model.ClusterCreateSpec, backup *model.ClusterBackup) error {
+// chooseRoles gives the cluster a group for each role of its kind. A group's size and flavors come from
+// the spec, the backup or the kind, in this order. It sets spec.WorkerCount unless the backup's pools apply.
+func (r *Request) chooseRoles(spec *model.ClusterCreateSpec) error {
 	cl, k := r.cluster, kind.Describe(r.kind)
 	if err := k.RespellSpec(spec); err != nil {
 		return err
@@ -38,12 +38,16 @@ func (r *Request) chooseRoles(spec *model.ClusterCreateSpec, backup *model.Clust
 		if err != nil {
 			return err
 		}
-		group := model.NodeGroup{Count: role.DefaultCount, Flavor: cmp.Or(requestedFlavor(role, *spec), spec.VMFlavor), DiskFlavor: spec.DiskFlavor}
-		if asked != nil {
-			group.Count = *asked
-		} else if n, ok := backup.RoleCounts[role.Name]; ok {
-			group.Count = n
+
+		pool := r.source.Pool(role, *spec)
+		if role.Group == model.GroupWorkers && asked == nil { // see CopySettings
+			pool = model.Pool{NodeGroup: model.NodeGroup{Count: pool.Count}}
 		}
+		pool.Count = *cmp.Or(asked, &pool.Count)
+		pool.Flavor = cmp.Or(requestedFlavor(role, *spec), spec.VMFlavor, pool.Flavor)
+		pool.DiskFlavor = cmp.Or(spec.DiskFlavor, pool.DiskFlavor)
+
+		group := pool.NodeGroup
 		switch role.Group {
 		case model.GroupControlPlane:
 			cl.ControlPlane = group
@@ -53,10 +57,18 @@ func (r *Request) chooseRoles(spec *model.ClusterCreateSpec, backup *model.Clust
 			cl.Pools[0].NodeGroup, spec.WorkerCount = group, asked
 			cl.WorkerCount += group.Count
 		case model.GroupExtra:
-			cl.Pools = append(cl.Pools, model.Pool{Name: role.Name, Role: role.Name, NodeGroup: group})
+			pool.Name, pool.Role = role.Name, role.Name
+			cl.Pools = append(cl.Pools, pool)
 			cl.WorkerCount += group.Count
 		}
 	}
+
+	// Without separate etcd nodes, the control plane votes, and needs an odd number.
+	asked, _ := Requested(*k.RoleIn(model.GroupControlPlane), *spec)
+	if votes := k.Has(model.FeatureSharedService) && cl.Service.Count == 0 && spec.EtcdClusterID == ""; votes && asked == nil {
+		cl.ControlPlane.Count -= 1 - cl.ControlPlane.Count%2
+	}
+
 	if spec.EtcdFlavor != "" && (k.Etcd() == nil || cl.Service.Count == 0) {
 		return model.Errorf(model.CodeInvalidEntity, "etcdVmFlavor requires etcdCount").WithAction("set the number of etcd nodes, too")
 	}

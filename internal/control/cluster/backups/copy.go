@@ -6,27 +6,20 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/control/cluster/copies"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Complete implements clusters.Backups.
-func (c *Core) Complete(projectID string, spec *model.ClusterCreateSpec) (*model.ClusterBackup, error) {
-	b, hidden, err := completed(c.Store, projectID, spec.BackupID)
+// Source implements clusters.Backups.
+func (c *Core) Source(projectID, backupID string) (copies.Source, error) {
+	b, hidden, err := completed(c.Store, projectID, backupID)
 	if err != nil {
-		return nil, err
+		return copies.Source{}, err
 	}
-	if spec.AddOns == nil {
-		spec.AddOns = slices.AppendSeq([]string{}, maps.Keys(hidden.AddOns))
-	}
-	if spec.ImageID == "" {
-		spec.Version = cmp.Or(spec.Version, b.Version)
-	}
-	spec.PodCIDR, spec.ServiceCIDR = cmp.Or(spec.PodCIDR, b.PodCIDR), cmp.Or(spec.ServiceCIDR, b.ServiceCIDR)
-	spec.DiskSizeGB = cmp.Or(spec.DiskSizeGB, b.DiskSizeGB)
-	return b, nil
+	return copies.NewSource(c.Store, b, hidden.Outbound, slices.Collect(maps.Keys(hidden.AddOns)))
 }
 
 // CopySettings implements clusters.Backups.

@@ -9,6 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/contents"
+	"github.com/pleiad/pleiad/internal/control/cluster/copies"
 	"github.com/pleiad/pleiad/internal/control/cluster/databackups"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -35,6 +36,8 @@ type secret struct {
 	AddOns model.AddOnValues `json:"addOns,omitempty"`
 	// Volumes has the claims of the cluster's volumes by their ids.
 	Volumes map[string]string `json:"volumes,omitempty"`
+	// Outbound is for copies.
+	Outbound copies.Outbound `json:"outbound,omitzero"`
 }
 
 // Secrets holds the keys of backups, by backup id.

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -16,7 +18,7 @@ import (
 )
 
 const (
-	// firstAfter is the time from the creation of a cluster, a restore or a failure to the next backup.
+	// firstAfter is the time from the creation of a cluster, a failure, or the restore of a kind without a change log, to the next backup.
 	firstAfter = 5 * time.Minute
 	// withoutLogAfter is the time between backups while a cluster needs one to open a change log.
 	withoutLogAfter = 15 * time.Minute
@@ -89,6 +91,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if why := k.Lost(v); why != "" {
 		return time.Minute, r.rebuild(ctx, w, cl, all, why)
 	}
+	if changelogs.NeedsFirstBackup(cl) && r.savesChanges(cl) {
+		return time.Second, r.beginFirst(ctx, w, cl)
+	}
 	return time.Minute, errors.Join(r.prune(ctx, w, cl), r.schedule(ctx, w, cl, k.BackupMethod(v.Image)))
 }
 
@@ -145,10 +150,31 @@ func (r *Reconciler) schedule(ctx context.Context, w *reconcile.Writer, cl *mode
 	if r.since(max(last.Time, cl.CreatedTime)) < wait && !showsOverdue(cl) {
 		return nil
 	}
+	return r.beginScheduled(ctx, w, cl, func(err error) error { return r.report(ctx, w, cl.ID, "", err) })
+}
+
+// beginFirst opens the next change log as soon as a cluster has its new history. In a recovery, that is when the survivor
+// serves, because it has the only copy until the new nodes have joined.
+func (r *Reconciler) beginFirst(ctx context.Context, w *reconcile.Writer, cl *model.Cluster) error {
+	if task, err := store.Tasks.Get(r.Store, cl.TaskID); err == nil && tasks.HasOpenStep(task, kind.StepRevive) {
+		return nil
+	}
+
+	return r.beginScheduled(ctx, w, cl, func(err error) error {
+		if cl.Recovery != nil {
+			return ignore(err, model.CodeStateError)
+		}
+		return r.report(ctx, w, cl.ID, "", err)
+	})
+}
+
+// beginScheduled starts a backup. If no node can take one, it returns what failed makes of the cause.
+func (r *Reconciler) beginScheduled(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, failed func(error) error) error {
 	d, err := r.plan(cl)
 	if err != nil {
-		return r.report(ctx, w, cl.ID, "", err)
+		return failed(err)
 	}
+
 	d.backup.Scheduled, d.skipsVolumes = true, cl.BackupSchedule.SkipVolumes
 	return w.Update(ctx, func(tx *store.Tx) error { return r.begin(tx, d) })
 }
@@ -195,7 +221,7 @@ func (r *Reconciler) giveUp(ctx context.Context, w *reconcile.Writer, cl *model.
 	return w.Update(ctx, func(tx *store.Tx) error { return r.fail(tx, id, cause) })
 }
 
-// rebuild restores the newest backup. If that fails, it does not try older ones: the server that
+// rebuild restores the last saved state. If that fails, it does not try older backups: the server that
 // has the file may come back, and only the user can decide to lose more.
 func (r *Reconciler) rebuild(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, all []*model.ClusterBackup, why string) error {
 	const failed = "cannot rebuild the control plane: "
@@ -208,13 +234,15 @@ func (r *Reconciler) rebuild(ctx context.Context, w *reconcile.Writer, cl *model
 	} else if paused {
 		return r.report(ctx, w, cl.ID, failed, deployment.PausedError())
 	}
-	task, err := r.restore(ctx, w, cl, model.ClusterRestoreOperation{BackupID: all[0].ID, SkipLastBackup: true}, why)
+
+	id := cmp.Or(all[0].SupersededBy.BackupID, all[0].ID)
+	task, err := r.restore(ctx, w, cl, model.ClusterRestoreOperation{BackupID: id, SkipLastBackup: true}, why)
 	if err != nil {
 		return r.report(ctx, w, cl.ID, failed, err)
 	}
-	r.Log.Warn("rebuilding a control plane from a backup", "cluster", cl.ID, "backup", all[0].ID, "why", why)
+	r.Log.Warn("rebuilding a control plane from a backup", "cluster", cl.ID, "backup", id, "why", why)
 	return r.Audit(ctx, model.AuditEntry{User: "pleiad", Status: http.StatusCreated, Operation: "restoreCluster", Object: task.Entity, ObjectName: cl.Name, TaskID: task.ID,
-		Detail: "automatically, from backup " + all[0].ID + ": " + why})
+		Detail: "automatically, from backup " + id + ": " + why})
 }
 
 // report shows an error in the cluster's condition if it is meant for users, and returns any other.

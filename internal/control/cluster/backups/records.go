@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/contents"
+	"github.com/pleiad/pleiad/internal/control/cluster/copies"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -71,6 +72,7 @@ func (c *Core) planIn(k kind.Restorer, v kind.View) (draft, error) {
 	if hidden.Volumes, err = claimsOf(c.Store, cl.ID); err != nil {
 		return draft{}, err
 	}
+	b.Original, hidden.Outbound = copies.Record(c.Store, cl)
 	rand.Read(hidden.Key)
 	if hidden.NodeID, hidden.Origin, err = k.PlanBackup(v); err != nil {
 		return draft{}, err
@@ -138,7 +140,8 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 			return err
 		}
 	}
-	if d.Log && !cl.BackupSchedule.Disabled { // without new backups, a log could never be shortened
+	// Without new backups, a log could never be shortened. A restore ends it.
+	if d.Log && (!cl.BackupSchedule.Disabled || b.Precedes == model.PrecedesRestore) {
 		if err := changelogs.Continue(tx, b); err != nil {
 			return err
 		}

@@ -2,8 +2,11 @@ package backups
 
 import (
 	"context"
+	"errors"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -73,39 +76,38 @@ func (s *Service) planRecovery(clusterID string, op model.ClusterRecoverOperatio
 	if err != nil {
 		return nil, err
 	}
-	r.restore, err = s.planRestore(cl, source, recoverer.PlanRebuild)
-	return r, err
+
+	from := model.ClusterRestoreOperation{BackupID: source.Backup.ID, Time: source.Time}
+	if r.restore, err = s.planRestore(cl, from, recoverer.PlanRebuild); err != nil {
+		return nil, err
+	}
+	r.restore.warnings = append(r.restore.warnings, source.Warnings...)
+	return r, nil
 }
 
 func hasServed(cl *model.Cluster) bool {
 	return cl.Endpoint != "" && !slices.Contains([]model.ClusterState{model.ClusterCreating, model.ClusterPendingDelete, model.ClusterFatalError}, cl.State)
 }
 
-// LastSaved returns a backup, by default the newest, and the changes after it if they were saved.
-func (c *Core) LastSaved(cl *model.Cluster, id, obstacle string) (op model.ClusterRestoreOperation, _ error) {
-	all, _, err := store.ClusterBackups.List(c.Store, store.Query{Index: "clusterId", Value: cl.ID})
-	if err != nil {
-		return op, err
-	}
-	op.BackupID = id
-	for _, b := range all {
-		if id == "" && b.State == model.StateReady {
-			op.BackupID = max(op.BackupID, b.ID) // ids grow with time
+// LastSaved returns a backup and the changes after it if they were saved. By default that is the cluster's last saved state.
+func (c *Core) LastSaved(cl *model.Cluster, id, obstacle string) (none model.RestorePoint, _ error) {
+	if id != "" {
+		b, _, err := completed(c.Store, cl.ProjectID, id)
+		if err != nil {
+			return none, err
 		}
+		if last, err := c.Logs.Last(cl.ID); err == nil && last.Backup.ID == id {
+			return last, nil // as the plan has said
+		}
+		return c.Logs.ToEnd(b), nil
 	}
-	if op.BackupID == "" {
-		return op, model.Errorf(model.CodeStateError, "cluster %s cannot be recovered: %s, and it has no backup", cl.Name, obstacle).
+
+	point, err := c.Logs.Last(cl.ID)
+	if errors.Is(err, model.ErrorOf(model.CodeBackupNotFound)) {
+		return none, model.Errorf(model.CodeStateError, "cluster %s cannot be recovered: %s, and it has no backup", cl.Name, obstacle).
 			WithAction("bring its nodes or their hosts back, or create a new cluster")
 	}
-	b, _, err := completed(c.Store, cl.ProjectID, op.BackupID)
-	if err != nil {
-		return op, err
-	}
-	latest := model.RestoreTarget{Time: c.Now(), Latest: true}.String()
-	if _, unsaved := c.Logs.Target(b, latest); unsaved == nil {
-		op.Time = latest
-	}
-	return op, nil
+	return point, err
 }
 
 // startRecovery powers off the abandoned nodes at once, so that the survivors need not wait for room for new ones.
@@ -130,9 +132,17 @@ func (s *Service) startRecovery(tx *store.Tx, r *recovery, task *model.Task) err
 	}
 	running := &model.RunningRecovery{StartedTime: s.Now(), Survivors: r.Survivors, Abandoned: r.Abandoned}
 	if cl.Recovery != nil { // its nodes may be of another role
+		running.LogID = cl.Recovery.LogID
 		running.Abandoned = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Abandoned, cl.Recovery.Abandoned))))
 	}
 	cl.Recovery, cl.Restore, cl.PreviousSize = running, nil, nil
+	if err := changelogs.EndHistory(tx, cl); err != nil {
+		return err
+	}
+	if tasks.HasOpenStep(task, model.StepFirstBackup) {
+		s.setCondition(cl, "Unknown", model.ReasonRecovered, "no backup has been taken since the recovery")
+	}
+
 	if err := s.supersede(tx, cl, task, "the cluster is being recovered"); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,9 @@ func (r *recovery) describe() (p model.RecoveryPlan) {
 		replaced = r.nodes(r.restore.running.Retired)
 		p.Operation.BackupID, p.Source = r.restore.backup.ID, "backup "+r.restore.backup.Name+", because "+r.Obstacle
 		p.Losses = []string{r.restore.loss()}
+		for _, w := range r.restore.warnings {
+			p.Warnings = append(p.Warnings, w.Message)
+		}
 		if slices.ContainsFunc(replaced, func(n kind.Node) bool { return n.VM.DataDisk.SizeGB > 0 }) {
 			p.Losses = append(p.Losses, "newer data on the data disks of the replaced nodes; those disks are set aside for 30 days")
 		}
@@ -40,7 +44,7 @@ func (r *restoration) loss() string {
 	if r.running.Target.Latest {
 		return "changes after the last saved one, which 'pleiad cluster backup times " + r.view.Cluster.Name + "' shows"
 	}
-	return "all changes since " + time.UnixMilli(r.backup.CreatedTime).UTC().Format(time.RFC3339)
+	return "all changes since " + time.UnixMilli(cmp.Or(r.running.Target.Time, r.backup.CreatedTime)).UTC().Format(time.RFC3339)
 }
 
 func (r *recovery) nodes(ids []string) []kind.Node {

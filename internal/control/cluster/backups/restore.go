@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -23,7 +24,25 @@ func (s *Service) RestoreCluster(ctx context.Context, clusterID string, op model
 	if err != nil {
 		return nil, err
 	}
-	return s.restore(ctx, s.Writer, cl, op, "a restore was requested")
+	if op.BackupID != "" {
+		return s.restore(ctx, s.Writer, cl, op, "a restore was requested")
+	}
+
+	if op.Time == "" {
+		return nil, model.Errorf(model.CodeInvalidEntity, "a restore needs a backupId or a time").WithAction("see 'pleiad cluster backup list'")
+	}
+	point, err := s.Logs.Choose(cl.ID, op.Time)
+	if err != nil {
+		return nil, err
+	}
+
+	op.BackupID, op.Time = point.Backup.ID, point.Time
+	return s.restore(ctx, s.Writer, cl, op, "a restore was requested", point.Warnings...)
+}
+
+// RestorePoint returns what restores a cluster, which may be deleted, to a time.
+func (s *Service) RestorePoint(_ context.Context, clusterID, time string) (model.RestorePoint, error) {
+	return s.Logs.Choose(clusterID, time)
 }
 
 // restoration is a restore that has been checked.
@@ -36,18 +55,22 @@ type restoration struct {
 	backsUp bool
 	// replacesVolumes is set if the volumes that still exist get their contents from the backup too.
 	replacesVolumes bool
+	warnings        []model.Error
 }
 
 // planner is kind.Restorer.PlanRestore or kind.Recoverer.PlanRebuild.
 type planner func(kind.View, *model.ClusterBackup, kind.Origin) (retired []string, err error)
 
-func (c *Core) restore(ctx context.Context, w tasks.Writer, cl *model.Cluster, op model.ClusterRestoreOperation, why string) (*model.Task, error) {
+func (c *Core) restore(
+	ctx context.Context, w tasks.Writer, cl *model.Cluster, op model.ClusterRestoreOperation, why string, warnings ...model.Error,
+) (*model.Task, error) {
 	r, err := c.planRestore(cl, op, nil)
 	if err != nil {
 		return nil, err
 	}
 
 	r.backsUp, r.replacesVolumes = !op.SkipLastBackup, op.ReplaceVolumes
+	r.warnings = append(r.warnings, warnings...)
 	if op.ReplaceVolumes {
 		if err := c.Contents.Check(ctx, r.backup); err != nil {
 			return nil, err
@@ -83,7 +106,7 @@ func (c *Core) planRestore(cl *model.Cluster, op model.ClusterRestoreOperation, 
 		plan = k.PlanRestore
 	}
 	running.Retired, err = plan(v, b, hidden.Origin)
-	return &restoration{backup: b, hidden: hidden, running: running, view: v}, err
+	return &restoration{backup: b, hidden: hidden, running: running, view: v, warnings: changelogs.Warnings(b, running.Target)}, err
 }
 
 // startRestore starts a restore in the transaction that replaces the first control plane node, so
@@ -99,6 +122,7 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 		return nil, err
 	}
 	tasks.SetStep(task, stepVerify, model.TaskCompleted, b.Name+"; "+why, nil, c.Now())
+	task.Steps[0].Warnings = r.warnings
 	backUp, err := c.PlanLast(ctx, cl.ID, model.PrecedesRestore, !r.backsUp)
 	if err != nil {
 		return nil, err
@@ -117,6 +141,12 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 		}
 
 		r.running.StartedTime, now.Restore = c.Now(), r.running
+		if r.running.Rebuilds() { // otherwise the node that loads the backup first saves the last changes
+			if err := changelogs.EndHistory(tx, now); err != nil {
+				return err
+			}
+		}
+
 		r.hidden.removeAddOns(now, v.Image)
 		if now.AwaitsLastBackup() && !now.Backup.SavesVolumes && now.Backup.TaskID == "" {
 			now.Backup.SkipsVolumes = !r.replacesVolumes
@@ -200,7 +230,17 @@ func (c *Core) restoreTask(cl *model.Cluster, operation, firstStep string) (*mod
 	}
 	changing := cl.Clone()
 	changing.State = model.ClusterResizing
-	return c.NewTask(operation, model.Entity{ID: cl.ID, Kind: "cluster"}, slices.Concat([]string{firstStep}, k.Steps(changing), k.Removal(changing))...), nil
+	steps := slices.Concat([]string{firstStep}, k.Steps(changing), k.Removal(changing))
+	if c.savesChanges(cl) {
+		steps = append(steps, model.StepFirstBackup)
+	}
+	return c.NewTask(operation, model.Entity{ID: cl.ID, Kind: "cluster"}, steps...), nil
+}
+
+// savesChanges reports whether a cluster should have a change log.
+func (c *Core) savesChanges(cl *model.Cluster) bool {
+	k, image, err := c.restorer(cl)
+	return err == nil && k.BackupMethod(image).Log && !cl.BackupSchedule.Disabled
 }
 
 // takeOver makes a restore the cluster's task.
@@ -224,7 +264,7 @@ func (c *Core) takeOver(tx *store.Tx, cl *model.Cluster, task *model.Task, repla
 		return err
 	}
 
-	c.setCondition(cl, "Unknown", "Restored", "no backup has been taken since the restore of "+b.Name)
+	c.setCondition(cl, "Unknown", model.ReasonRestored, "no backup has been taken since the restore of "+b.Name)
 	return c.supersede(tx, cl, task, "the cluster is being restored from backup "+b.Name)
 }
 

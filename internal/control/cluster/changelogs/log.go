@@ -4,7 +4,7 @@
 // A log is a folder of files whose names and contents only the kind understands. The store has one
 // record for each log, and none for its files. A backup opens a log if its cluster has no open one.
 // Nodes add files, and mark the time up to which the log is complete. They close the log when it can
-// no longer continue its backups: after they have dropped a file, or restored other data.
+// no longer continue its backups: after they have dropped a file, or before they load other data.
 package changelogs
 
 import (

@@ -72,7 +72,8 @@ func (r Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id strin
 
 // maintain looks after one log. cl is nil if the cluster was deleted.
 func (r Reconciler) maintain(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, s span) error {
-	if unwanted := cl == nil || cl.BackupSchedule.Disabled; unwanted && !s.Closed {
+	// Even without a schedule, the last backup before a restore opens a log.
+	if unwanted := cl == nil || cl.BackupSchedule.Disabled && cl.Restore == nil; unwanted && !s.Closed {
 		return change(ctx, w, s.ID, func(l *Log) { l.Closed = true })
 	}
 	if err := r.shorten(ctx, w, s.retained(cl, r.Now())); err != nil && !errors.Is(err, model.ErrorOf(model.CodeQuotaError)) {

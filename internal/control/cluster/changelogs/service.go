@@ -1,13 +1,17 @@
 package changelogs
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
@@ -19,14 +23,14 @@ import (
 const minFile = 4 << 10
 
 // Service serves nodes and other replicas. A node never names a log: it writes to that of its own
-// cluster, and reads that of the backup which its cluster is restoring. While its cluster has no open
+// cluster, and reads the one that its cluster's restore or recovery replays. While its cluster has no open
 // log, all its changes count as saved.
 type Service struct {
 	*Core
 	tasks.Writer
 }
 
-// PutChanges adds a file. One that exists stays as it is.
+// PutChanges adds a file. If the log has the name, the content must be the same.
 func (s *Service) PutChanges(ctx context.Context, nodeID, name string, size int64, r io.Reader) error {
 	if size < 1 || size > wire.MaxChanges {
 		return model.Errorf(model.CodeInvalidEntity, "a file in the change log has 1 to %d bytes (was %d)", wire.MaxChanges, size)
@@ -39,7 +43,9 @@ func (s *Service) PutChanges(ctx context.Context, nodeID, name string, size int6
 	if err != nil {
 		return err
 	}
-	if err := file.Check(ctx); !errors.Is(err, fs.ErrNotExist) {
+	if err := file.Check(ctx); err == nil {
+		return s.compare(ctx, file, name, io.LimitReader(r, size))
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		return s.Buckets.Conceal(err)
 	}
 	if err := s.makeRoom(ctx, s.Writer, l); err != nil {
@@ -52,6 +58,23 @@ func (s *Service) PutChanges(ctx context.Context, nodeID, name string, size int6
 		return s.Buckets.Conceal(err)
 	}
 	return s.count(ctx, l, max(size, minFile))
+}
+
+// compare refuses other content than a file has, which would be of another history.
+func (s *Service) compare(ctx context.Context, file blob.Encrypted, name string, r io.Reader) error {
+	saved, sent := sha256.New(), sha256.New()
+	if _, err := io.Copy(sent, r); err != nil {
+		return err
+	}
+	if _, err := file.Copy(ctx, saved); err != nil {
+		return s.Buckets.Conceal(err)
+	}
+
+	if !bytes.Equal(saved.Sum(nil), sent.Sum(nil)) {
+		return model.Errorf(model.CodeNameTaken, "the change log has other content under the name %s", name).
+			WithAction("close the log if the node's data no longer continues it")
+	}
+	return nil
 }
 
 // deletedFromDisk reports whether a log on the servers is gone. An upload has then either lost its
@@ -99,6 +122,10 @@ func (s *Service) MarkChanges(ctx context.Context, nodeID string, mark wire.Mark
 	if err != nil || l == nil {
 		return err
 	}
+	if vm, err := store.VMs.Get(s.Store, nodeID); err != nil || vm.PowerOff || vm.Deleting {
+		return model.Errorf(model.CodeAccessForbidden, "node %s is leaving its cluster, and may have other data", nodeID)
+	}
+
 	return change(ctx, s.Writer, l.ID, func(l *Log) {
 		if at := min(mark.Time, s.Now()); at > l.Until && !l.Closed {
 			l.Until, l.Position = at, mark.Position
@@ -116,14 +143,36 @@ func (s *Service) CloseChanges(ctx context.Context, nodeID string, lost wire.Mar
 	if lost.Time != 0 && lost.Time < l.From {
 		return nil
 	}
-	return change(ctx, s.Writer, l.ID, func(l *Log) { l.Closed = true })
+
+	return s.Update(ctx, func(tx *store.Tx) error {
+		l, err := Logs.Get(tx, l.ID)
+		if err != nil || l.Closed {
+			return store.IgnoreNotFound(err)
+		}
+		cl, err := store.Clusters.Get(tx, l.ClusterID)
+		if err != nil {
+			return store.IgnoreNotFound(err)
+		}
+
+		if isGap := lost.Time != 0 || cl.Restore == nil; isGap {
+			l.Closed = true
+			return Logs.Put(tx, l)
+		}
+		if err := noteUndo(tx, cl, l); err != nil {
+			return err
+		}
+		return EndHistory(tx, cl)
+	})
 }
 
-// GetChanges writes a file for a restore.
+// GetChanges writes a file for a restore or a recovery.
 func (s *Service) GetChanges(ctx context.Context, nodeID, name string, w io.Writer) error {
-	l, _, err := s.restoredBy(nodeID)
+	l, _, err := s.replayedBy(nodeID)
 	if err != nil {
 		return err
+	}
+	if l == nil {
+		return s.explain(name, fs.ErrNotExist)
 	}
 	file, err := s.file(l, name)
 	if err != nil {
@@ -133,11 +182,11 @@ func (s *Service) GetChanges(ctx context.Context, nodeID, name string, w io.Writ
 	return s.explain(name, err)
 }
 
-// EndOfChanges returns the last mark of the log that a restore replays. The error is ConcurrentTask
-// until the log reaches the restore's target.
+// EndOfChanges returns the last mark of the log that a restore or a recovery replays. The error is
+// ConcurrentTask until the log reaches the restore's target.
 func (s *Service) EndOfChanges(nodeID string) (wire.Mark, error) {
-	l, target, err := s.restoredBy(nodeID)
-	if err != nil {
+	l, target, err := s.replayedBy(nodeID)
+	if err != nil || l == nil {
 		return wire.Mark{}, err
 	}
 	reached, err := l.reaches(target, s.Now())
@@ -171,13 +220,21 @@ func (s *Service) openFor(nodeID string) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
+	if cl.Recovery != nil && slices.Contains(cl.Recovery.Abandoned, nodeID) {
+		return nil, model.Errorf(model.CodeAccessForbidden, "cluster %s has recovered without node %s", cl.Name, nodeID)
+	}
 	return Open(s.Store, cl.ID)
 }
 
-func (s *Service) restoredBy(nodeID string) (_ *Log, none model.RestoreTarget, _ error) {
+// replayedBy returns the log that a node may read. It is nil in the recovery of a cluster that had none.
+func (s *Service) replayedBy(nodeID string) (_ *Log, none model.RestoreTarget, _ error) {
 	cl, err := s.clusterOf(nodeID)
 	if err != nil {
 		return nil, none, err
+	}
+	if cl.Recovery != nil && slices.Contains(cl.Recovery.Survivors, nodeID) {
+		l, err := Logs.Get(s.Store, cl.Recovery.LogID)
+		return l, none, store.IgnoreNotFound(err)
 	}
 	if cl.Restore == nil || cl.Restore.Target == none {
 		return nil, none, model.Errorf(model.CodeAccessForbidden, "cluster %s is not being restored to a time", cl.Name)

@@ -14,6 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -236,7 +237,9 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 		}
 		tasks.Fail(task, failedStep, failed, now)
 	case d.Ready:
-		tasks.End(task, nil, now)
+		if err := changelogs.Conclude(tx, cl, task, now); err != nil {
+			return err
+		}
 	}
 	if failed != nil {
 		cl.State, cl.ErrorReason, cl.TaskID = model.ClusterRecoverableError, failed.Error(), ""
@@ -250,8 +253,11 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 
 // markReady forgets what only the last task needed.
 func (r *Reconciler) markReady(tx *store.Tx, cl *model.Cluster) error {
-	cl.State, cl.ErrorReason, cl.TaskID = model.ClusterReady, "", ""
-	cl.Restore, cl.Recovery, cl.PreviousSize = nil, nil, nil
+	if err := changelogs.EndRestore(tx, cl); err != nil {
+		return err
+	}
+
+	cl.State, cl.ErrorReason, cl.TaskID, cl.PreviousSize = model.ClusterReady, "", "", nil
 	cl.SetDrain(model.DrainOptions{})
 	return r.Updater().End(tx, cl)
 }

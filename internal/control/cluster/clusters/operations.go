@@ -51,7 +51,7 @@ func (s *Service) CreateClusterWithWarnings(ctx context.Context, projectID strin
 		}
 	}
 
-	warnings = slices.Concat(warnings, admission.PropertyWarnings(r), admission.PasswordWarnings(r))
+	warnings = slices.Concat(warnings, admission.PropertyWarnings(r), admission.PasswordWarnings(r), admission.HistoryWarnings(r))
 	return s.CreateAs(ctx, p, r, warnings, func(tx *store.Tx) ([]model.Error, error) { return nil, s.inherit(tx, cl) })
 }
 

@@ -55,18 +55,16 @@ func (s *Service) sourceOf(kept *model.Remains) (source, error) {
 	return from, nil
 }
 
-// lastBackup returns a cluster's newest backup. If it has none, that is the one from which it was being created, or nil.
+// lastBackup returns a cluster's last saved state. If it has none, that is the backup from which it was being created, or nil.
 func (s *Service) lastBackup(cl *model.Cluster) (_ *model.ClusterBackup, restoreTime string) {
-	op, err := s.Backups.LastSaved(cl, "", "")
+	point, err := s.Backups.LastSaved(cl, "", "")
 	if err != nil && cl.Restore != nil {
-		op, err = s.Backups.LastSaved(cl, cl.Restore.BackupID, "")
+		point, err = s.Backups.LastSaved(cl, cl.Restore.BackupID, "")
 	}
 	if err != nil {
 		return nil, ""
 	}
-
-	b, _ := store.ClusterBackups.Get(s.Store, op.BackupID) // nil if it has just been deleted
-	return b, op.Time
+	return &point.Backup, point.Time
 }
 
 // Source says where a deleted cluster would get its data from. It returns "" for other objects.

@@ -32,6 +32,7 @@ import { useAsync } from "../../ui/useAsync";
 import { addOnsOf } from "./AddOns";
 import { BackupPools } from "./BackupPools";
 import { createCommand } from "./command";
+import { Differences } from "./Differences";
 import { RoleFields, SettingFields, settingIn, TypeField } from "./kindFields";
 import { previewCluster } from "./preview";
 import {
@@ -108,13 +109,17 @@ function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds:
   }
   const kind = kinds.find(({ type }) => type === fields.type) ?? kinds[0]!;
   const alwaysProtects = Boolean(projects.get(id)?.defaultDeletionProtection);
+  const backup = backups.get(fields.backupId);
+  const protectsByDefault = backup?.original
+    ? Boolean(backup.original.deletionProtection)
+    : kind.roles.some((role) => role.dataDiskGb);
   const spec: Spec = {
     ...fields,
     name: fields.name || unusedName(id),
     type: kind.type,
     workerCount: fields.workerCount ?? (fields.backupId ? undefined : suggestedWorkers(kind)),
-    deletionProtection:
-      alwaysProtects || (fields.deletionProtection ?? kind.roles.some((role) => role.dataDiskGb)),
+    deletionProtection: alwaysProtects || (fields.deletionProtection ?? protectsByDefault),
+    omit: backup && ["deletionProtection"], // the checkbox decides
   };
 
   // The project is an input because its quota changes when others create or delete something.
@@ -123,7 +128,6 @@ function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds:
     showCreated(clusters, api.POST("/v1/projects/{id}/clusters", { ...on({ id }), body: spec })),
   );
   useLayoutEffect(clearProblem, [id, fields]);
-  const backup = backups.get(spec.backupId);
 
   // The server would describe an invalid field in the API's terms, so its answer is left out then.
   const [valid, setValid] = useState(true);
@@ -157,6 +161,7 @@ function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds:
     <form ref={form} onSubmit={onSubmit}>
       <Split side={side}>
         {backup && <Notice tone="good" title={text.fromBackup(backup.name, spec.restoreTime)} />}
+        {backup && preview.value && <Differences of={preview.value} />}
         <div class="card">
           <div class="columns">
             <NameInput
@@ -281,6 +286,8 @@ const rangeFields = [
 
 function MoreFields({ kind, spec, change, planned }: FieldsProps) {
   const [initiallyOpen] = useState(moreFields.some((name) => spec[name] !== undefined));
+  const inherited = backups.get(spec.backupId)?.original?.antiAffinity;
+  const relaxed = inherited ? "preferred" : undefined;
   return (
     <details open={initiallyOpen}>
       <summary>{text.more}</summary>
@@ -320,8 +327,8 @@ function MoreFields({ kind, spec, change, planned }: FieldsProps) {
         <Checkbox
           label={text.strict}
           hint={final(text.strictHint)}
-          checked={spec.antiAffinity === "strict"}
-          onChange={(event) => change({ antiAffinity: event.currentTarget.checked ? "strict" : undefined })}
+          checked={(spec.antiAffinity ?? inherited) === "strict"}
+          onChange={(event) => change({ antiAffinity: event.currentTarget.checked ? "strict" : relaxed })}
         />
         {has("converged", kind) && (
           <Checkbox

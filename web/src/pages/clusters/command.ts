@@ -44,6 +44,7 @@ export function createCommand(projectId: string, spec: Schema["ClusterCreateSpec
     }),
     ...(spec.converged === undefined ? [] : [`--converged=${spec.converged}`]),
     ...(spec.deletionProtection ? ["--deletion-protection"] : []),
+    ...(spec.backupId && !spec.deletionProtection ? ["--deletion-protection=false"] : []),
   ];
   return ["pleiad cluster create", scopeFlags(projectId), ...options].join(" \\\n  ");
 }

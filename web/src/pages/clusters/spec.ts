@@ -17,10 +17,16 @@ export interface FieldsProps {
   change: (fields: Choices) => void;
 }
 
+function inheritedCount(role: Role, { backupId }: Choices): number | undefined {
+  const backup = backups.get(backupId);
+  if (role.group === "controlPlane" && backup?.original) return backup.original.controlPlane.count;
+  if (role.group === "service" && backup?.original) return backup.original.etcd?.count;
+  return backup?.roleCounts?.[role.name];
+}
+
 /** countOf returns the number of nodes that a request gives a role. */
 export function countOf(role: Role, spec: Choices): number {
-  const named =
-    spec.roleCounts?.[role.name] ?? backups.get(spec.backupId)?.roleCounts?.[role.name] ?? role.defaultCount;
+  const named = spec.roleCounts?.[role.name] ?? inheritedCount(role, spec) ?? role.defaultCount;
   if (role.group === "controlPlane") return spec.controlPlaneCount ?? named;
   return role.group === "workers" ? (spec.workerCount ?? named) : named;
 }
@@ -80,7 +86,7 @@ export function choicesInAddress(): Choices {
     serviceCidr: text("serviceCidr"),
     converged: flag("converged"),
     deletionProtection: flag("deletionProtection"),
-    antiAffinity: text("antiAffinity") === "strict" ? "strict" : undefined,
+    antiAffinity: (["strict", "preferred"] as const).find((mode) => mode === text("antiAffinity")),
     addOns: text("addOns")
       ?.split(",")
       .filter((name) => name !== "none"),

@@ -1,5 +1,6 @@
 -- The rights of the cluster's roles. This runs on every new primary, so it must be safe to repeat.
 GRANT pg_monitor, pg_signal_backend, pg_create_subscription TO writer;
+GRANT EXECUTE ON FUNCTION pg_log_standby_snapshot TO replicator; -- see handover.sh
 
 -- While the disk is full, sessions are read-only. Those of pleiad_rescue can still delete, and pg_rewind
 -- refuses a server that looks read-only.

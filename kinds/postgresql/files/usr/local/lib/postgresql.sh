@@ -3,8 +3,10 @@
 bin=/usr/lib/postgresql/17/bin data=/data/postgresql
 # This folder has an empty file for each part of the log that the node has given up on.
 dropped=/var/lib/postgresql/dropped
+# This file exists from the start of a promotion until the node has a role.
+promoting=/var/lib/postgresql/promoting
 
-# A restored database has the system identifier of the original, and can reuse its timelines. Its
-# lineage tells them apart: that is the id of the restore, or 0.
+# A restored or recovered database has the system identifier of the original, and can reuse its timelines.
+# Its lineage tells them apart: that is the id of the restore or the recovery, or 0. Later ones are larger.
 lineage_of() { if [ -e "$1/pleiad.lineage" ]; then cat "$1/pleiad.lineage"; else echo 0; fi; }
 identifier_of() { $bin/pg_controldata "$1" 2>/dev/null | awk '/system identifier/ { print $NF }'; }
