@@ -148,6 +148,8 @@ func (h *history) restoreEarlier(t *testing.T, d database) {
 	to := pick(h, h.listed(t))
 	t.Logf("restoring the moment after %s, with %v", to.after, to.rows)
 
+	defer h.mayInterrupt(t, nodesWithRole(t, d.b, d.name, "server"))()
+
 	args := []string{"cluster", "backup", "restore", d.name, "--time", fmt.Sprint(to.time)}
 	d.b.run(t, 15*time.Minute, append(args, pick(h, [][]string{nil, {"--skip-last-backup"}})...)...)
 	h.rows = to.rows
@@ -177,6 +179,7 @@ func (h *history) loseQuorum(t *testing.T, d database) {
 	}
 	unplug(t, d.b, lost)
 	d.on(t, survivor, "nft delete table ip cut")
+	defer h.mayInterrupt(t, []model.VM{survivor})()
 	recoverFrom(t, d.b, d.name, "node "+survivor.Name)
 
 	got := d.sql(t, selectRows)
@@ -185,6 +188,24 @@ func (h *history) loseQuorum(t *testing.T, d database) {
 	}
 	if got != rowsText(h.rows) {
 		t.Fatalf("got %s after the recovery, want %s", got, rowsText(h.rows))
+	}
+}
+
+// mayInterrupt can kill the agents of nodes, and with them their scripts, in the middle of a restore or a recovery.
+func (h *history) mayInterrupt(t *testing.T, nodes []model.VM) (disarm func()) {
+	moment := pick(h, []string{"", "", "pgrep -f [h]ba_file=", "systemctl is-active patroni | grep -x inactive"})
+	if moment == "" {
+		return func() {}
+	}
+
+	t.Log("killing the agent after:", moment)
+	for _, node := range nodes {
+		h.on(t, node, `systemd-run --collect --unit interrupt sh -c 'until `+moment+`; do sleep 0.3; done; systemctl kill --signal KILL pleiad-agent'`)
+	}
+	return func() {
+		for _, node := range nodes {
+			h.on(t, node, "systemctl stop interrupt || true")
+		}
 	}
 }
 

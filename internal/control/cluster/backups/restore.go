@@ -141,7 +141,7 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 		}
 
 		r.running.StartedTime, now.Restore = c.Now(), r.running
-		if r.running.Rebuilds() { // otherwise the node that loads the backup first saves the last changes
+		if operation == model.OpRecover { // in a restore, the node that loads the backup first saves the last changes
 			if err := changelogs.EndHistory(tx, now); err != nil {
 				return err
 			}
