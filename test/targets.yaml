@@ -107,6 +107,10 @@ targets:
         minutes: 15
         paths: +folder kinds/{mends,postgresql/} test/e2e/mend_
         with: {RUN: TestServerUpgradeMendsPostgreSQL}
+      - name: histories
+        minutes: 15
+        paths: +folder +data kinds/{mends,postgresql/} test/e2e/{mend,history}_
+        with: {RUN: TestServerUpgradeMendsHistories}
 
   - target: test-upgrade
     shows: add-ons, Kubernetes v1.36 under load, and Swarm, Nomad, Valkey and Spark on Debian 12 are upgraded

@@ -43,11 +43,11 @@ var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 			return model.Count(len(b.Replicas), "server")
 		}},
 	}),
-	optional: slices.Concat(originalColumns, []column[types.ClusterBackup]{
+	optional: []column[types.ClusterBackup]{
 		{"Increment of", func(b types.ClusterBackup) string { return b.BaseID }},
 		{"Deletion protection", func(v types.ClusterBackup) string { return onText(v.DeletionProtection) }},
-	}),
-	forPeople: []column[types.ClusterBackup]{{"Expires", expiryText}},
+	},
+	forPeople: append([]column[types.ClusterBackup]{{"Expires", expiryText}}, originalColumns...),
 	list:      client.Backups.List,
 	get:       client.Backups.Get,
 	remove:    client.Backups.Delete,

@@ -82,6 +82,7 @@ defaults:
     /etc/patroni/users-ca.pem: {text: '{{.Secret "users"}}', owner: postgres}
     /etc/patroni/etcdctl.env: templates/etcdctl.env
     /etc/patroni/replicator: {text: '{{.Secret "replicator"}}'}
+    /etc/patroni/room-mb: {text: '{{div (mul 7 .Node.DiskMB) 10}}'} # up to which old files may stay; df can show the host's pool
     /etc/patroni/shared.json: templates/shared.json
     /etc/patroni/logins.json: {text: "{{with .Logins}}{{json .}}{{else}}[]{{end}}", owner: postgres}
   ready: {run: scripts/ready.sh, timeout: 3600} # a new node copies the whole database

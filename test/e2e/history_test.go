@@ -58,17 +58,26 @@ const selectRows = `SELECT 'rows:' || coalesce(string_agg(n::text, ' ' ORDER BY 
 
 func rowsText(rows []int) string { return "rows:" + strings.Trim(fmt.Sprint(rows), "[]") }
 
-func (h *history) play(t *testing.T, d database) {
+func (h *history) begin(t *testing.T, d database) {
 	h.database = d
 	d.sql(t, "CREATE TABLE history (n int PRIMARY KEY)")
 	d.backUp(t)
 	h.write(t, "the first backup")
+}
+
+func (h *history) play(t *testing.T, d database) {
+	h.begin(t, d)
 
 	small := []mishap{{"switchover", h.switchOver}, {"failover", h.failOver}, {"backup", h.backUpMore}}
 	large := []mishap{{"restore", h.restoreEarlier}, {"recovery", h.loseQuorum}}
 	moves := append([]mishap{pick(h, small), pick(h, slices.Concat(small, large))}, large...)
 	h.random.Shuffle(len(moves), func(i, j int) { moves[i], moves[j] = moves[j], moves[i] })
+	h.make(t, moves)
+}
 
+// make checks after each move that all nodes have the same rows.
+func (h *history) make(t *testing.T, moves []mishap) {
+	d := h.database
 	for _, move := range moves {
 		t.Log("next:", move.name)
 		h.whileReading(t, func() { move.run(t, d) })

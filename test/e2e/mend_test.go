@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -57,6 +58,36 @@ func TestServerUpgradeMendsPostgreSQL(t *testing.T) {
 		t.Errorf("got the start times\n%swant those from before the upgrade:\n%s", got, started)
 	}
 	d.restore(t) // it takes the seventieth
+}
+
+// TestServerUpgradeMendsHistories restores and recovers a cluster of v0.6.0, and copies it from a backup of that release.
+func TestServerUpgradeMendsHistories(t *testing.T) {
+	old, today := openRelease(t, v060), env(t, "PLEIAD")
+	image := old.image(t, "postgresql")
+	old.use(t)
+	b := newBox(t)
+	d := database{newKindTrialOf(t, b, "../../kinds/postgresql", image)}
+	d.shape = map[string]int{"server": 3, "replica": 1}
+	d.create(t)
+
+	h := &history{random: rand.New(rand.NewPCG(1, 0))}
+	h.begin(t, d)
+	started := startTimes(t, d)
+
+	b.pleiad = today
+	b.up(t)
+	for _, node := range d.others(t, model.VM{}) {
+		d.awaitOn(t, node, "grep tend-summarizer /etc/patroni/patroni.yml && test -x /usr/local/sbin/tend-summarizer")
+	}
+	d.verify(t, "mended")
+	if got := startTimes(t, d); got != started {
+		t.Errorf("got the start times\n%swant those from before the upgrade:\n%s", got, started)
+	}
+
+	d.run(t, []kindStage{
+		{"moves", func(t *testing.T) { h.make(t, []mishap{{"recovery", h.loseQuorum}, {"restore", h.restoreEarlier}}) }},
+		{"copies", func(t *testing.T) { h.checkCopies(t, d) }},
+	})
 }
 
 func startTimes(t *testing.T, d database) (times string) {

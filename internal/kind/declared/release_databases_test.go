@@ -29,7 +29,7 @@ var databases = []database{
 		"mend":         "it drops only idle replication slots that backups have left behind, and restarts the loop that marks the log",
 		"mend-stage":   "it writes only to Pleiad's own folder",
 		"mend-install": "it replaces scripts and a unit, and restarts no service",
-		"files":        "Patroni gets another script before promotions, and HAProxy a stricter check",
+		"files":        "Patroni gets another script before promotions, HAProxy a stricter check, and the scripts a file with the disk's size",
 		"reload":       "Patroni, PgBouncer and HAProxy keep their connections",
 		"save":         "a running backup keeps its step, and later ones drop their slot",
 		"serve":        "a node that has served keeps its step",

@@ -37,7 +37,7 @@ set_aside() {
   mkdir -p $aside
   if [ $saved = false ]; then
     mv $data "$aside/$(date --utc +%Y%m%d-%H%M%S)"
-  elif [ "$(df --output=pcent /data | tr -dc 0-9)" -le 70 ]; then
+  elif [ "$(du --summarize --block-size 1M /data | cut -f 1)" -le "$(cat /etc/patroni/room-mb)" ]; then
     mv --backup=numbered --no-target-directory $data "$aside/before-restore-$PLEIAD_RESTORE_ID"
   else
     rm -rf $data

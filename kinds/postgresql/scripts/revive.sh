@@ -32,6 +32,13 @@ leave_old_members() {
   relax
 }
 
+# forget_servers spares the wait until their keys expire. The other servers are off, but replicas may still run.
+forget_servers() {
+  names=$(etcdctl get --prefix /service/main/members/ --write-out json |
+    jq -r '.kvs[]? | select(.value | @base64d | fromjson | .tags.nofailover | not) | .key | @base64d') || return
+  for key in /service/main/leader $names; do etcdctl del "$key" || return; done
+}
+
 [ -e $data/global/pg_control ] || { echo "this node has no complete copy of the database" >&2 && exit 1; }
 cd /
 systemctl stop patroni.service
@@ -42,5 +49,5 @@ leave_old_members
 stop_databases
 await etcdctl put /recovered "$PLEIAD_RESTORE_ID"
 announce_lineage $data
-await etcdctl del /service/main/leader
+await forget_servers
 lead
