@@ -120,7 +120,8 @@ func TestLatestAvoidsWhatARestoreHasDiscarded(t *testing.T) {
 
 	spec := model.ClusterCreateSpec{Name: "copy", Type: "CACHE", BackupID: mistaken, RestoreTime: "latest"}
 	w.unpacked <- nil
-	if got := warningCodes(w.Finished(w.s.Clusters.CreateCluster(t.Context(), w.Project, spec))); !slices.Contains(got, model.CodeHistoryReplaced) {
+	got := warningCodes(w.Finished(w.s.Clusters.CreateCluster(t.Context(), w.Project, spec)))
+	if !slices.Contains(got, model.CodeHistoryReplaced) {
 		t.Errorf("got the warnings %v for a copy of the discarded data, want HistoryReplaced", got)
 	}
 

@@ -58,6 +58,11 @@ func (r reconciler) Watch(w *reconcile.Waker) {
 			w.Wake(v.ProjectID)
 		}
 	})
+	reconcile.Follow(w, store.Deleted, func(e store.Event[model.Deleted]) {
+		if v, err := volumes.Get(r.Store, e.ID); err == nil && e.New == nil {
+			w.Wake(v.ProjectID)
+		}
+	})
 	reconcile.Follow(w, store.Projects, func(e store.Event[model.Project]) {
 		if e.New == nil {
 			w.Wake(e.ID)
@@ -135,11 +140,12 @@ func (r reconciler) newPlan(m spec.Member, all []spec.Member) (*plan.Plan, error
 	return wanted, nil
 }
 
-// forgetLeftovers deletes the volumes whose disks are gone, and the networks of a project that is.
+// forgetLeftovers looks after the volumes whose disks are gone, and deletes the networks of a project that is.
 func (r reconciler) forgetLeftovers(ctx context.Context, w *reconcile.Writer, projectID string) (err error) {
 	for _, v := range inProject(r.Store, volumes, projectID) {
-		if _, gone := store.Disks.Get(r.Store, v.DiskID); gone != nil {
-			err = errors.Join(err, w.Update(ctx, func(tx *store.Tx) error { return forgetVolume(tx, v) }))
+		_, gone := store.Disks.Get(r.Store, v.DiskID)
+		if _, ended := store.Deleted.Get(r.Store, v.DiskID); gone != nil && (v.FormerName == "" || ended != nil) {
+			err = errors.Join(err, w.Update(ctx, func(tx *store.Tx) error { return followDisk(tx, v.DiskID) }))
 		}
 	}
 	if _, gone := store.Projects.Get(r.Store, projectID); !errors.Is(gone, store.ErrNotFound) {

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -132,7 +133,7 @@ func ensureVolume(ctx context.Context, q *request, asked volume.CreateRequest, n
 	service := *q.control.Disks
 	service.Writer = alongWith{q.writer, func(tx *store.Tx) error {
 		if old := named(tx, volumes, q.projectID, asked.Name); old != nil {
-			if err := forgetVolume(tx, old); err != nil {
+			if err := followDisk(tx, old.DiskID); err != nil {
 				return err
 			}
 		}
@@ -159,12 +160,54 @@ func defaultDiskFlavor(ctx context.Context, q *request) (string, error) {
 	return flavor.Name, nil
 }
 
-// forgetVolume deletes the record of a volume if its disk is gone, or is being deleted.
-func forgetVolume(tx *store.Tx, v *spec.Volume) error {
-	if d, err := store.Disks.Get(tx, v.DiskID); store.IgnoreNotFound(err) != nil || err == nil && !d.Deleting {
+// followDisk frees the name of a volume whose disk is deleted. The record stays for as long as that can be undone, and then
+// belongs to the restored disk.
+func followDisk(tx *store.Tx, diskID string) error {
+	v, err := volumes.Get(tx, diskID)
+	if err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	d, err := store.Disks.Get(tx, diskID)
+	if store.IgnoreNotFound(err) != nil || err == nil && !d.Deleting {
 		return err
 	}
-	return store.IgnoreNotFound(volumes.Delete(tx, v.DiskID))
+	_, err = store.Deleted.Get(tx, diskID)
+	if store.IgnoreNotFound(err) != nil {
+		return err
+	}
+
+	name := cmp.Or(v.FormerName, v.Name)
+	if mayReturn := d != nil || err == nil; mayReturn {
+		if v.FormerName != "" {
+			return nil
+		}
+		v.Name, v.FormerName = diskID, name
+		return volumes.Put(tx, v)
+	}
+
+	if err := volumes.Delete(tx, diskID); err != nil {
+		return err
+	}
+	return reinstate(tx, *v, name)
+}
+
+// reinstate makes the disk that was restored from that of a volume a volume again, under the disk's name if that differs.
+func reinstate(tx *store.Tx, v spec.Volume, name string) error {
+	all := inProject(tx, store.Disks, v.ProjectID)
+	i := slices.IndexFunc(all, func(d *model.Disk) bool { return d.RestoredFrom == v.DiskID })
+	if i < 0 {
+		return nil
+	}
+
+	if all[i].Name != spec.PleiadName(name) {
+		name = all[i].Name
+	}
+	if named(tx, volumes, v.ProjectID, name) != nil {
+		name = all[i].ID
+	}
+
+	v.DiskID, v.Name, v.FormerName = all[i].ID, name, ""
+	return volumes.Put(tx, &v)
 }
 
 func removeVolume(ctx context.Context, q *request) error {

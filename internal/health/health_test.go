@@ -115,6 +115,7 @@ func TestCheck(t *testing.T) {
 		"healthy":             {func(*Facts) {}, ""},
 		"own action":          {set(model.Condition{Type: "DNSReady", Status: False, Message: "gone", Action: "wait"}), "problem DNSReady False: gone / wait"},
 		"default action":      {set(model.Condition{Type: "New", Status: Unknown, Reason: "Odd"}), "problem New Unknown: Odd / run 'pleiad cluster trigger-maintenance demo'"},
+		"just restored":       {set(model.Condition{Type: model.ConditionBackedUp, Status: Unknown, Reason: model.ReasonRestored}), "note BackedUp"},
 		"older image":         {set(model.Condition{Type: "UpToDate", Status: False}), "note UpToDate"},
 		"no routing mesh":     {set(model.Condition{Type: "RoutingMesh", Status: False}), "note RoutingMesh"},
 		"stale note":          {set(model.Condition{Type: "UpToDate", Status: Unknown, Reason: ReasonNotReconciled}), ""},

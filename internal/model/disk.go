@@ -46,6 +46,8 @@ type Disk struct {
 	FormerOwners []string `json:"formerOwners,omitempty" doc:"Owners of that cluster. They own a protected disk while they contribute to its project."`
 	// Former lets the restore of that cluster take the disk back.
 	Former FormerCluster `json:"former,omitzero" client:"-"`
+	// RestoredFrom is the id that the disk had before its deletion was undone.
+	RestoredFrom string `json:"restoredFrom,omitempty" client:"-"`
 	// GrowingFromGB is the previous capacity, until the host has enlarged the disk.
 	GrowingFromGB int `json:"growingFromGb,omitempty"`
 	// Moving is the target while the disk is being copied to the host of a VM.

@@ -73,6 +73,8 @@ type Volume struct {
 	Name      string            `json:"name"`
 	Labels    map[string]string `json:"labels,omitempty"`
 	Options   map[string]string `json:"options,omitempty"`
+	// FormerName is set while the disk is deleted, but can be restored. Name is then the disk's id, so that the name is free.
+	FormerName string `json:"formerName,omitempty"`
 }
 
 // In returns the container's membership of a network, or nil.

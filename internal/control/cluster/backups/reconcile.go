@@ -91,7 +91,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if why := k.Lost(v); why != "" {
 		return time.Minute, r.rebuild(ctx, w, cl, all, why)
 	}
-	if changelogs.NeedsFirstBackup(cl) && r.savesChanges(cl) {
+	if changelogs.NeedsFirstBackup(cl) && savesChanges(r.Core, cl) {
 		return time.Second, r.beginFirst(ctx, w, cl)
 	}
 	return time.Minute, errors.Join(r.prune(ctx, w, cl), r.schedule(ctx, w, cl, k.BackupMethod(v.Image)))

@@ -231,14 +231,14 @@ func (c *Core) restoreTask(cl *model.Cluster, operation, firstStep string) (*mod
 	changing := cl.Clone()
 	changing.State = model.ClusterResizing
 	steps := slices.Concat([]string{firstStep}, k.Steps(changing), k.Removal(changing))
-	if c.savesChanges(cl) {
+	if savesChanges(c, cl) {
 		steps = append(steps, model.StepFirstBackup)
 	}
 	return c.NewTask(operation, model.Entity{ID: cl.ID, Kind: "cluster"}, steps...), nil
 }
 
 // savesChanges reports whether a cluster should have a change log.
-func (c *Core) savesChanges(cl *model.Cluster) bool {
+func savesChanges(c *Core, cl *model.Cluster) bool {
 	k, image, err := c.restorer(cl)
 	return err == nil && k.BackupMethod(image).Log && !cl.BackupSchedule.Disabled
 }

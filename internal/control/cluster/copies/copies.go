@@ -76,7 +76,8 @@ func (s Source) Complete(types deployment.Types, p *model.Project, spec *model.C
 	b, o := s.Backup, s.original
 	if spec.ImageID == "" {
 		spec.Version = cmp.Or(spec.Version, b.Version)
-		if image, err := store.Images.Get(s.store, o.ImageID); err == nil && types.Usable(image, b.Type) && spec.Version == image.Node.Version {
+		image, err := store.Images.Get(s.store, o.ImageID)
+		if err == nil && types.Usable(image, b.Type) && spec.Version == image.Node.Version {
 			spec.ImageID = image.ID
 		}
 	}

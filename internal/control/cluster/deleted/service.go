@@ -188,7 +188,7 @@ func (r request) restoreDisk(tx *store.Tx) (model.Meta, error) {
 			WithAction("ask an operator to bring host %s back", holders[0].Host)
 	}
 
-	d.ID, d.CreatedTime = tasks.NewID(), r.Now()
+	d.RestoredFrom, d.ID, d.CreatedTime = d.ID, tasks.NewID(), r.Now()
 	return d.Meta, errors.Join(err, store.Disks.Put(tx, d))
 }
 
