@@ -202,7 +202,7 @@ func (h *history) loseQuorum(t *testing.T, d database) {
 
 // mayInterrupt can kill the agents of nodes, and with them their scripts, in the middle of a restore or a recovery.
 func (h *history) mayInterrupt(t *testing.T, nodes []model.VM) (disarm func()) {
-	moment := pick(h, []string{"", "", "pgrep -f [h]ba_file=", "systemctl is-active patroni | grep -x inactive"})
+	moment := pick(h, []string{"", "", "pgrep -f ^/usr/lib/postgresql/.*hba_file=", "systemctl is-active patroni | grep -x inactive"})
 	if moment == "" {
 		return func() {}
 	}

@@ -8,6 +8,13 @@
 work=/data/reviving new=$data force=/run/systemd/system/etcd.service.d/alone.conf
 relax() { rm -f $force && systemctl daemon-reload; }
 
+# halt UNIT does not wait, because without a quorum Patroni and etcd can take a minute to stop.
+halt() {
+  systemctl stop --no-block "$1"
+  systemctl kill --signal KILL "$1" 2>/dev/null || true
+  systemctl stop "$1"
+}
+
 # catch_up replays the saved changes that had not reached this node. Only a standby knows how far its files
 # are, and PostgreSQL refuses changes that do not continue them.
 catch_up() {
@@ -17,7 +24,6 @@ catch_up() {
 }
 
 begin_lineage() {
-  stop_replay immediate 2>/dev/null || true # that of an earlier run
   install -d -o postgres -g postgres -m 700 $work
   rm -f $data/postmaster.pid $data/standby.signal
   catch_up || replay --recovery_target_timeline=current || fail_replay
@@ -27,7 +33,8 @@ begin_lineage() {
 leave_old_members() {
   printf '[Service]\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\n' | install -D --mode 0644 /dev/stdin $force
   systemctl daemon-reload
-  systemctl restart etcd.service
+  halt etcd.service
+  systemctl start etcd.service
   await etcdctl endpoint health
   relax
 }
@@ -41,7 +48,9 @@ forget_servers() {
 
 [ -e $data/global/pg_control ] || { echo "this node has no complete copy of the database" >&2 && exit 1; }
 cd /
-systemctl stop patroni.service
+systemctl stop --no-block patroni.service
+stop_replay fast 2>/dev/null || true # Patroni's server, or that of an earlier run
+halt patroni.service
 trap 'relax; rm -rf $work' EXIT
 [ "$(lineage_of $data)" = "$PLEIAD_RESTORE_ID" ] || begin_lineage
 leave_old_members
