@@ -85,7 +85,7 @@ func clusterBackupRoutes(s *server) {
 func restorePointRoute(s *server) {
 	type input struct {
 		ID   string `path:"id"`
-		Time string `query:"time" required:"true" maxLength:"64" doc:"A time in the past, or latest." example:"2027-01-31T08:00:00Z"`
+		Time string `query:"time" default:"latest" maxLength:"64" doc:"A time in the past, or latest." example:"2027-01-31T08:00:00Z"`
 	}
 
 	const summary = "Choose the backup that restores the cluster of this one to a time"

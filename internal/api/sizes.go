@@ -46,6 +46,7 @@ var sizes = map[string]size{
 	"addOns": wordsSize, "additionalSubnetIds": wordsSize, "clusterIds": wordsSize, "disable": wordsSize, "dnsServerAddresses": wordsSize, "enable": wordsSize,
 	"items": wordsSize, "names": wordsSize, "networks": wordsSize, "nodes": wordsSize, "subnets": wordsSize, "usageTags": wordsSize,
 	"securityGroups":    {characters: 255, items: 200},
+	"omit":              {characters: 64, items: 16},
 	"survivors":         {characters: 255, items: 2},
 	"webhookProxyHosts": {characters: 255, items: 100},
 	"webhookNetworks":   {characters: 255, items: 100},

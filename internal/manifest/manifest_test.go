@@ -20,7 +20,7 @@ func TestDocumentsCoverTheRequests(t *testing.T) {
 			"AvailabilityZone ZoneID TenantID ProjectID HostID SubnetID AdditionalSubnetIDs ImageID SourceImageID EtcdClusterID " +
 			"VMFlavor Flavors Pools RoleCounts RoleFlavors AddOns AddOnValues AttachedDisks Affinities Environment UserData "
 		otherSpellings = "WorkerCount SlaveCount ControlPlaneCount EtcdCount ControlPlaneFlavor WorkerFlavor EtcdFlavor Networks "
-		leftOut        = "WorkerBatchExpansionSize SlaveBatchExpansionSize ExtendedProperties BackupID RestoreTime EndpointInRange AntiAffinities"
+		leftOut        = "WorkerBatchExpansionSize SlaveBatchExpansionSize ExtendedProperties BackupID RestoreTime Omit EndpointInRange AntiAffinities"
 	)
 	for _, pair := range [][2]any{
 		{Installation{}, model.DeploymentUpdateSpec{}}, {Zone{}, model.ZoneCreateSpec{}}, {Flavor{}, model.FlavorCreateSpec{}},
