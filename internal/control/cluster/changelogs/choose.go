@@ -68,11 +68,11 @@ func (c *Core) restoredLast(all []*model.ClusterBackup) (none model.RestorePoint
 	const cause = "cluster %s was restored at %s, and has saved nothing since"
 
 	i := slices.IndexFunc(all, func(b *model.ClusterBackup) bool { return b.ID == change.BackupID })
-	err := error(model.ErrorOf(model.CodeBackupNotFound))
+	var err error
 	if i >= 0 {
 		_, err = c.Target(all[i], change.Target)
 	}
-	if _, isGone := errors.AsType[*model.Error](err); isGone {
+	if _, isRefused := errors.AsType[*model.Error](err); i < 0 || isRefused {
 		return none, model.Errorf(model.CodeStateError, cause+"; its backups have only data that it has discarded", name, timeText(change.Time)).
 			WithAction("name one from 'pleiad cluster backup list', or a time from 'pleiad cluster backup times %s'", name)
 	}
