@@ -224,7 +224,7 @@ func periodsOf(backups []types.ClusterBackup) (all []period) {
 		if b.RecoverableUntil == 0 {
 			continue
 		}
-		if b.LogID != last {
+		if b.LogID != last || b.ReceivedTime > all[len(all)-1].Until { // a backup can be newer than the last mark
 			all, last = append(all, period{ClusterID: b.ClusterID, From: b.ReceivedTime}), b.LogID
 		}
 		all[len(all)-1].Until = b.RecoverableUntil

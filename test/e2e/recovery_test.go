@@ -64,8 +64,8 @@ func (d database) awaitSaved(t *testing.T) {
 	t.Helper()
 	now := time.Now().UnixMilli()
 	eventually(t, "the changes are saved", 4*time.Minute, func() (bool, string) {
-		periods := get[[]struct{ Until int64 }](t, d.b, "cluster", "backup", "times", d.name)
-		return len(periods) > 0 && periods[len(periods)-1].Until >= now, fmt.Sprint(periods)
+		periods := get[[]struct{ From, Until int64 }](t, d.b, "cluster", "backup", "times", d.name)
+		return slices.ContainsFunc(periods, func(p struct{ From, Until int64 }) bool { return p.From <= now && now <= p.Until }), fmt.Sprint(periods)
 	})
 }
 

@@ -66,11 +66,15 @@ const continued = (clusterId: string) =>
     (backup) => -startOf(backup),
   );
 
+/** periods joins the backups whose changes reach the next one. */
 function periods(list: Backup[]): string[] {
-  return [...new Set(list.map((backup) => backup.logId))].map((id) => {
-    const own = list.filter((backup) => backup.logId === id);
-    return t.backup.period(dateTime(Math.min(...own.map(startOf))), dateTime(Math.max(...own.map(endOf))));
-  });
+  const all: [from: number, until: number][] = [];
+  for (const backup of list) {
+    const later = all.at(-1);
+    if (later && endOf(backup) + 1000 > later[0]) later[0] = startOf(backup);
+    else all.push([startOf(backup), endOf(backup)]);
+  }
+  return all.map(([from, until]) => t.backup.period(dateTime(from), dateTime(until)));
 }
 
 /** localTime formats a time for an input of the type datetime-local. */
