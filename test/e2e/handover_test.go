@@ -15,7 +15,7 @@ func TestHandovers(t *testing.T) {
 	for name, mishaps := range map[string][]mishap{
 		"restores":  {{"undo", undoUnderWriter}, {"undo without a schedule", undoWithoutSchedule}, {"latest", copyLatest}},
 		"primaries": {{"hanging upload", switchDuringUpload}, {"stuck summarizer", promoteWithStuckSummarizer}, {"lossy failover", loseSavedCommit}},
-		"slots":     {{"stopped subscriber", switchWithoutSubscriber}},
+		"slots":     {{"new standby", switchToAsynchronous}, {"stopped subscriber", switchWithoutSubscriber}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -160,4 +160,18 @@ func switchWithoutSubscriber(t *testing.T, d database) {
 	d.b.run(t, 10*time.Minute, "node", "replace", d.holder(t).Name)
 	d.sql(t, "INSERT INTO events VALUES ('after a replacement')")
 	d.repeat(t, "after a replacement", "sql -d mirror -c 'TABLE events'")
+}
+
+// switchToAsynchronous asks for a standby that Patroni does not count yet, as just after it has joined.
+func switchToAsynchronous(t *testing.T, d database) {
+	heir := d.standbys(t)[0]
+	const reload = " /etc/patroni/patroni.yml; systemctl reload patroni"
+	d.on(t, heir, "sed -i '1i tags: {nosync: true}'"+reload)
+	d.awaitOn(t, d.holder(t), "! "+psqlAsRoot+"-c 'SHOW synchronous_standby_names' | grep "+heir.Name)
+
+	if _, cause, err := d.b.try(t, 5*time.Minute, "cluster", "run", d.name, "switchover", "--node", heir.Name); !strings.Contains(cause, "not a synchronous") {
+		t.Fatalf("got %v: %s, want a refusal", err, cause)
+	}
+	d.expect(t, "writable|f", `sql -c "SELECT 'writable', pg_is_in_recovery()"`)
+	d.on(t, heir, "sed -i 1d"+reload)
 }

@@ -4,10 +4,17 @@
 # primary FIELD prints the name or the host of the primary.
 primary() { patroni /cluster | jq -er --arg field "$1" '.members[] | select(.role == "leader") | .[$field]'; }
 
+# may_lead NAME fails for a standby that this node does not know as synchronous. Patroni would stop the primary, and then promote no node.
+may_lead() {
+  role=$(patroni /cluster | jq -r --arg name "$1" '.members[] | select(.name == $name) | .role')
+  [ "$PLEIAD_SETTING_SYNCHRONOUS" = false ] || [ "$role" = quorum_standby ] || { echo "$1 is not a synchronous standby yet" >&2 && false; }
+}
+
 # switched_to NAME succeeds if a node is the primary. Otherwise it asks for that, and fails.
 switched_to() {
   present=$(primary name) || return
   [ "$present" != "$1" ] || return 0
+  may_lead "$1" || return
   patroni /switchover --max-time 60 --data "{\"leader\": \"$present\", \"candidate\": \"$1\"}"
   return 1
 }

@@ -8,11 +8,12 @@
 work=/data/reviving new=$data force=/run/systemd/system/etcd.service.d/alone.conf
 relax() { rm -f $force && systemctl daemon-reload; }
 
-# halt UNIT does not wait, because without a quorum Patroni and etcd can take a minute to stop.
-halt() {
-  systemctl stop --no-block "$1"
-  systemctl kill --signal KILL "$1" 2>/dev/null || true
-  systemctl stop "$1"
+# stop_patroni waits only for PostgreSQL, because without a quorum Patroni takes half a minute to stop.
+stop_patroni() {
+  systemctl stop --no-block patroni.service
+  stop_replay fast 2>/dev/null || true # Patroni's server, or that of an earlier run
+  systemctl kill --signal KILL patroni.service 2>/dev/null || true
+  systemctl stop patroni.service
 }
 
 # catch_up replays the saved changes that had not reached this node. Only a standby knows how far its files
@@ -33,8 +34,7 @@ begin_lineage() {
 leave_old_members() {
   printf '[Service]\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\n' | install -D --mode 0644 /dev/stdin $force
   systemctl daemon-reload
-  halt etcd.service
-  systemctl start etcd.service
+  systemctl restart etcd.service # killed, it could forget which entries it has applied, and differ from new members
   await etcdctl endpoint health
   relax
 }
@@ -48,9 +48,7 @@ forget_servers() {
 
 [ -e $data/global/pg_control ] || { echo "this node has no complete copy of the database" >&2 && exit 1; }
 cd /
-systemctl stop --no-block patroni.service
-stop_replay fast 2>/dev/null || true # Patroni's server, or that of an earlier run
-halt patroni.service
+stop_patroni
 trap 'relax; rm -rf $work' EXIT
 [ "$(lineage_of $data)" = "$PLEIAD_RESTORE_ID" ] || begin_lineage
 leave_old_members
