@@ -221,10 +221,8 @@ func (h *history) mayInterrupt(t *testing.T, nodes []model.VM) (disarm func()) {
 // listed returns the moments to which Pleiad says that it can restore.
 func (h *history) listed(t *testing.T) []moment {
 	t.Helper()
-	periods := get[[]struct{ From, Until int64 }](t, h.b, "cluster", "backup", "times", h.name)
-	return slices.DeleteFunc(slices.Clone(h.moments), func(m moment) bool {
-		return !slices.ContainsFunc(periods, func(p struct{ From, Until int64 }) bool { return p.From <= m.time && m.time <= p.Until })
-	})
+	saved := h.periods(t)
+	return slices.DeleteFunc(slices.Clone(h.moments), func(m moment) bool { return !saved.have(m.time) })
 }
 
 // checkCopies also demands that every moment is listed, except those that the loss of the quorum has taken.

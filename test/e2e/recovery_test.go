@@ -59,13 +59,25 @@ func (d database) inCopy(t *testing.T, flags []string, inspect func()) {
 	d.b.run(t, 10*time.Minute, "cluster", "delete", twin, "--delete-volumes", "--skip-last-backup")
 }
 
+// periods are the times to which a cluster can be restored.
+type periods []struct{ From, Until int64 }
+
+func (all periods) have(time int64) bool {
+	return slices.ContainsFunc(all, func(p struct{ From, Until int64 }) bool { return p.From <= time && time <= p.Until })
+}
+
+func (d database) periods(t *testing.T) periods {
+	t.Helper()
+	return get[periods](t, d.b, "cluster", "backup", "times", d.name)
+}
+
 // awaitSaved waits until the change log has all that was written.
 func (d database) awaitSaved(t *testing.T) {
 	t.Helper()
 	now := time.Now().UnixMilli()
 	eventually(t, "the changes are saved", 4*time.Minute, func() (bool, string) {
-		periods := get[[]struct{ From, Until int64 }](t, d.b, "cluster", "backup", "times", d.name)
-		return slices.ContainsFunc(periods, func(p struct{ From, Until int64 }) bool { return p.From <= now && now <= p.Until }), fmt.Sprint(periods)
+		saved := d.periods(t)
+		return saved.have(now), fmt.Sprint(saved)
 	})
 }
 
