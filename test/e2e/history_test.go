@@ -56,6 +56,12 @@ type moment struct {
 
 const selectRows = `SELECT 'rows:' || coalesce(string_agg(n::text, ' ' ORDER BY n), '') FROM history`
 
+// sameKeysInEtcd succeeds if all members of Patroni's etcd have the same contents.
+const sameKeysInEtcd = `. /etc/patroni/etcdctl.env
+test 1 = $(for url in $(etcdctl member list | cut -d , -f 5); do
+  ETCDCTL_ENDPOINTS=$url etcdctl get --prefix / --consistency s --write-out json | jq .kvs | md5sum
+done | sort -u | wc -l)`
+
 func rowsText(rows []int) string { return "rows:" + strings.Trim(fmt.Sprint(rows), "[]") }
 
 func (h *history) begin(t *testing.T, d database) {
@@ -86,6 +92,7 @@ func (h *history) make(t *testing.T, moves []mishap) {
 		for _, node := range d.others(t, model.VM{}) {
 			d.awaitOn(t, node, psqlAsRoot+`-d app -c "`+selectRows+`" | grep -x '`+rowsText(h.rows)+`'`)
 		}
+		d.awaitOn(t, d.holder(t), sameKeysInEtcd)
 	}
 	d.awaitSaved(t)
 }
@@ -185,6 +192,9 @@ func (h *history) loseQuorum(t *testing.T, d database) {
 	h.write(t, "the cut")
 	if isSaved {
 		d.awaitSaved(t)
+	}
+	if isSaved && meanwhile == "nothing" { // it then forgets that its last entry was committed
+		d.on(t, survivor, `. /etc/patroni/etcdctl.env; etcdctl put /last entry; systemctl kill --signal KILL etcd; systemctl stop etcd`)
 	}
 	unplug(t, d.b, lost)
 	d.on(t, survivor, "nft delete table ip cut")

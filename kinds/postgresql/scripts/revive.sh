@@ -5,8 +5,7 @@
 . /usr/local/lib/postgresql.sh
 . scripts/history.sh
 . scripts/replay.sh
-work=/data/reviving new=$data force=/run/systemd/system/etcd.service.d/alone.conf
-relax() { rm -f $force && systemctl daemon-reload; }
+work=/data/reviving new=$data
 
 # stop_patroni waits only for PostgreSQL, because without a quorum Patroni takes half a minute to stop.
 stop_patroni() {
@@ -31,12 +30,27 @@ begin_lineage() {
   end_replay
 }
 
+# leave_old_members rebuilds etcd from its keys. After a crash, --force-new-cluster can drop entries that the member has
+# applied, so that new members would differ from it. The new identity also shuts out the former members.
 leave_old_members() {
-  printf '[Service]\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\n' | install -D --mode 0644 /dev/stdin $force
-  systemctl daemon-reload
-  systemctl restart etcd.service # killed, it could forget which entries it has applied, and differ from new members
+  etcd=/var/lib/etcd peer=https://$PLEIAD_ADDRESS:2380
+  systemctl stop --no-block etcd.service
+  systemctl kill --signal KILL etcd.service 2>/dev/null || true
+  systemctl stop etcd.service
+
+  if [ ! -d $etcd/rebuilt ]; then # otherwise an earlier run has begun to delete the original
+    rm -rf $etcd/rebuilding
+    etcdutl snapshot restore $etcd/data/member/snap/db --skip-hash-check --data-dir $etcd/rebuilding --name "$PLEIAD_NAME" \
+      --initial-cluster "$PLEIAD_NAME=$peer" --initial-advertise-peer-urls "$peer" --initial-cluster-token "$(date +%s%N)"
+    chown --recursive etcd: $etcd/rebuilding
+    sync --file-system $etcd
+    mv $etcd/rebuilding $etcd/rebuilt
+  fi
+  rm -rf $etcd/data
+  mv $etcd/rebuilt $etcd/data
+
+  systemctl start etcd.service
   await etcdctl endpoint health
-  relax
 }
 
 # forget_servers spares the wait until their keys expire. The other servers are off, but replicas may still run.
@@ -49,7 +63,7 @@ forget_servers() {
 [ -e $data/global/pg_control ] || { echo "this node has no complete copy of the database" >&2 && exit 1; }
 cd /
 stop_patroni
-trap 'relax; rm -rf $work' EXIT
+trap 'rm -rf $work' EXIT
 [ "$(lineage_of $data)" = "$PLEIAD_RESTORE_ID" ] || begin_lineage
 leave_old_members
 
