@@ -278,3 +278,18 @@ func TestStreamedBackupMustBeWholeAndFit(t *testing.T) {
 	})
 	w.refused(stream(rand.Reader), model.CodeQuotaError) // it has no end
 }
+
+// Reading a large file would outlast the request.
+func TestRestoreLeavesALargeFileToTheNode(t *testing.T) {
+	w := newLogWorld(t)
+	b := new(*w.backup(w.Done(w.backUp(w.cluster))))
+	b.Size = 8 << 30
+	w.Update(func(tx *store.Tx) error { return store.ClusterBackups.Put(tx, b) })
+
+	w.unpacked <- nil
+	w.Done(w.restoreTo(b.ID, ""))
+
+	w.check(os.Remove(w.file(b.Replicas[0], b.ID)))
+	_, err := w.restoreTo(b.ID, "")
+	w.refused(err, model.CodeBackupNotFound)
+}

@@ -19,12 +19,15 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// fetchTimeout limits the copy of a backup from another replica.
-const fetchTimeout = 30 * time.Minute
+// The copy of a backup from another replica may take fetchTimeout, and a second for each slowestFetch bytes.
+const (
+	fetchTimeout = 30 * time.Minute
+	slowestFetch = 1 << 20
+)
 
 const (
 	parallelFetches = 2
-	// maxVerified is the size up to which a request for a restore reads a whole file from a bucket.
+	// maxVerified is the size up to which a request for a restore reads a whole file.
 	// A larger one would outlast the request, and nodes notice damage as they download it.
 	maxVerified = 256 << 20
 )
@@ -120,15 +123,20 @@ func explainMissing(b *model.ClusterBackup, err error) error {
 	return model.Errorf(model.CodeBackupNotFound, "the bucket no longer has the file of backup %s", b.Name).WithAction("choose another backup")
 }
 
-// verify makes sure that this replica can read a backup.
+// verify makes sure that a node can download a backup.
 func (f *Files) verify(ctx context.Context, b *model.ClusterBackup) error {
+	isSmall, isInBucket := b.Size <= maxVerified, b.BucketID != ""
+	isElsewhere := slices.ContainsFunc(b.Replicas, func(id string) bool { return id != f.replica })
+
 	switch {
-	case b.BucketID == "":
+	case isSmall && isInBucket:
+		return f.buckets.Conceal(f.read(ctx, b, io.Discard))
+	case isSmall:
 		return f.obtain(ctx, b)
-	case b.Size > maxVerified:
-		return f.buckets.Conceal(f.find(ctx, b))
+	case isElsewhere: // nodes try all servers
+		return nil
 	}
-	return f.buckets.Conceal(f.read(ctx, b, io.Discard))
+	return f.buckets.Conceal(f.find(ctx, b))
 }
 
 // obtain makes sure that this replica has an intact copy, if necessary from another replica.
@@ -153,7 +161,7 @@ func (f *Files) obtain(ctx context.Context, b *model.ClusterBackup) error {
 }
 
 func (f *Files) fetch(ctx context.Context, b *model.ClusterBackup, replica string) error {
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout+time.Duration(b.Size/slowestFetch)*time.Second)
 	defer cancel()
 	from, err := store.Replicas.Get(f.Store, replica)
 	if err != nil {
