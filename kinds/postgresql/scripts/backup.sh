@@ -24,7 +24,7 @@ write_files() {
   mkfifo copy
   tar --extract --ignore-zeros --file copy backup_manifest &
   pg_basebackup --no-password --checkpoint fast --format tar --wal-method none --pgdata - \
-    ${PLEIAD_BACKUP_BASE:+--incremental "$manifests/$PLEIAD_BACKUP_BASE"} | tee copy | unfinished
+    ${base:+--incremental "$base"} | tee copy | unfinished
   wait $!
 }
 
@@ -48,6 +48,9 @@ umask 077
 rm -rf $work
 mkdir -p $work/pg_wal $manifests
 cd $work
+# Without its base's manifest, a backup is full; see unpack.sh.
+base=$(find $manifests -type f -name "${PLEIAD_BACKUP_BASE:-none}")
+[ -z "$base" ] || touch "$base"
 drop_leaked_slots
 drop_backup_slot # a killed backup leaves it
 $bin/pg_receivewal --no-password --slot $backup_slot --create-slot
@@ -59,7 +62,6 @@ await_log 'pg_wal/*.partial'
   write_files
   write_log
 } | zstd -1
-# Pleiad builds on a backup for a week at most.
-find $manifests -type f -mtime +7 -delete
 [ -n "$PLEIAD_BACKUP_BASE" ] || mv backup_manifest "$manifests/$PLEIAD_BACKUP_ID"
+find $manifests -type f -printf '%T@ %p\n' | sort --numeric-sort | head --lines -8 | cut -d ' ' -f 2 | xargs rm -f
 rm -rf /data/.pleiad/damaged/before-restore-*

@@ -18,8 +18,8 @@ extract() {
 # pg_combinebackup opens the sources of a file before it creates the file. Deleting them then saves
 # the room for a further copy of the database.
 combine() {
+  mv $new $work/increment
   extract "$PLEIAD_BACKUP_BASE" $work/full
-  extract "$PLEIAD_BACKUP_ID" $work/increment
   as_postgres $bin/pg_combinebackup --no-manifest --no-sync --output $new $work/full $work/increment &
   while kill -0 $! 2>/dev/null; do
     find $new/base -type f -printf "$work/full/base/%P\n$work/increment/base/%P\n" 2>/dev/null | xargs rm -f || true
@@ -32,7 +32,8 @@ combine() {
 fetch() {
   rm -rf $work
   install -d -o postgres -g postgres -m 700 $work
-  if [ -n "$PLEIAD_BACKUP_BASE" ]; then combine; else extract "$PLEIAD_BACKUP_ID" $new; fi
+  extract "$PLEIAD_BACKUP_ID" $new
+  if grep -q '^INCREMENTAL FROM' $new/backup_label; then combine; fi
   rm -f $new/patroni.dynamic.json $new/backup_manifest
 }
 
