@@ -142,16 +142,20 @@ test-providers: ## sign in at a real Samba domain controller, and at the Dex in 
 
 # These need no add-ons, so they take the image that `make test` has built.
 test-databases test-essentials test-kinds test-kinds-kvm: E2E_IMAGE = $(CORE_IMAGE)
-test-histories test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
+test-histories test-large-database test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
 
 .PHONY: test-kinds
 test-kinds: core-image kind-images ## take a cluster of each folder in KINDS through its life
 	@hack/install run lxd test
-	$(E2E) -run '$(or $(RUN),TestKinds)' -kinds '$(abspath $(KINDS))'
+	$(E2E) -run '$(or $(RUN),TestKinds)' -kinds '$(abspath $(KINDS))' $(E2E_FLAGS)
 
 .PHONY: test-kind-try
 test-kind-try: ## mend a kind with "kind try", and take the examples of "kind init" through their lives
 	$(MAKE) --no-print-directory test-kinds KINDS='$(wildcard internal/cli/examplekinds/*)' RUN='$(or $(RUN),TestKindTry|TestKinds\b)'
+
+.PHONY: test-ageing
+test-ageing: ## repeat the periodic jobs of Kubernetes and of each folder in KINDS, ROUNDS (200) times; nothing may grow
+	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestKindsAge)' E2E_FLAGS='-age-rounds $(or $(ROUNDS),200)'
 
 .PHONY: test-partitions
 test-partitions: ## cut a minority of the voters off from a cluster of each folder in KINDS
@@ -196,6 +200,12 @@ test-recovery: core-image ## restore a real PostgreSQL to points in time, and fr
 	@hack/install run lxd test
 	$(call kind_images,kinds/postgresql)
 	$(E2E) -run '$(or $(RUN),TestRecovery)' -databases
+
+.PHONY: test-large-database
+test-large-database: core-image ## take a throttled PostgreSQL with GB (8) of data through a backup, a restore, new standbys and a failover
+	@hack/install run lxd test
+	$(call kind_images,kinds/postgresql)
+	$(E2E) -run TestLargeDatabase -databases -database-gb $(or $(GB),8)
 
 .PHONY: test-histories
 test-histories: core-image ## take a real PostgreSQL through SEEDS (3) random histories, from SEED on, and compare its copies with them

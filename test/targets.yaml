@@ -47,6 +47,31 @@ targets:
       - {name: seeds, minutes: 18, with: {RUN: TestHistories}}
       - {name: handovers, minutes: 15, with: {RUN: TestHandovers}}
 
+  - target: test-ageing
+    shows: after 200 backups, checks and logins, a cluster has no more files, processes, memory, objects or records than after 50
+    protects: data
+    days: 30
+    paths: +data +trial test/e2e/{ageing_,testdata/census,testdata/observe}
+    parts:
+      - {name: postgresql, minutes: 18, paths: +folder kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: TestKindsAge/postgresql}}
+      - {name: valkey, minutes: 12, paths: +folder kinds/valkey/, with: {KINDS: kinds/valkey, RUN: TestKindsAge/valkey}}
+      - {name: kubernetes, minutes: 12, paths: +kubernetes, with: {KINDS: kinds/valkey, RUN: TestKindsAge/kubernetes}}
+      - name: schedulers
+        minutes: 20
+        paths: +folder kinds/{nomad,swarm}/
+        with: {KINDS: kinds/nomad kinds/swarm, RUN: "TestKindsAge/(nomad|swarm)"}
+      - name: others
+        minutes: 20
+        paths: +folder kinds/spark/ examples/*/
+        with: {KINDS: kinds/spark examples/rabbitmq examples/zookeeper, RUN: "TestKindsAge/(spark|rabbitmq|zookeeper)"}
+
+  - target: test-large-database
+    shows: a PostgreSQL with 8 GB and a slow network goes through a backup, a restore, new standbys and a failover
+    protects: data
+    days: 30
+    minutes: 20
+    paths: kinds/postgresql/ +folder +data test/e2e/largedata_
+
   - target: test-databases
     shows: PostgreSQL and Valkey keep their data through full disks, damaged files, hangs, partitions and changes
     protects: data
