@@ -51,7 +51,7 @@ func TestKindsAge(t *testing.T) {
 }
 
 func ageKind(t *testing.T, folder string) {
-	validity := 20 * time.Second
+	validity := time.Minute
 	if strings.Contains(string(must(os.ReadFile(filepath.Join(folder, "kind.yaml")))), " restart:") {
 		validity = 24 * time.Hour // a renewal would restart the software, and hide what it leaks
 	}

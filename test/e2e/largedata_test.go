@@ -46,7 +46,7 @@ table ip slow { chain c { type filter hook %s priority 0; %s limit rate over %d 
 			d.b.run(t, time.Minute, "cluster", "backup", "schedule", d.name, "--every", "168h")
 			d.sql(t, "CREATE TABLE large (n int, body bytea) WITH (fillfactor = 10)")
 			for range *databaseGB { // a page has 640 random bytes
-				d.sql(t, `INSERT INTO large SELECT n, (SELECT string_agg(sha512((random() + n)::text::bytea), '') FROM generate_series(1, 10))
+				d.sql(t, `INSERT INTO large SELECT n, (SELECT string_agg(sha512((random() + n + i)::text::bytea), '') FROM generate_series(1, 10) i)
 FROM generate_series(1, 131072) n`)
 			}
 			d.expect(t, "large|t", fmt.Sprintf(`sql -c 'VACUUM FREEZE large' -c "SELECT 'large', pg_table_size('large') >= %d"`, *databaseGB<<30))
