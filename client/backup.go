@@ -63,3 +63,8 @@ func (b Backups) Download(ctx context.Context, id string) (io.ReadCloser, error)
 func (b Backups) SetSchedule(ctx context.Context, clusterID string, schedule types.BackupSchedule) (*types.Task, error) {
 	return b.c.change(ctx, http.MethodPut, at("clusters", clusterID, "backup_schedule"), schedule)
 }
+
+// Test restores a cluster's newest backup away from its data. The task fails unless that works.
+func (b Backups) Test(ctx context.Context, clusterID string) (*types.Task, error) {
+	return b.c.create(ctx, at("clusters", clusterID, "restore_tests"), nil)
+}

@@ -33,9 +33,11 @@ var mends = []mend{{
 		{path: "files/usr/local/sbin/tend-summarizer"},
 		{path: "kind.yaml"},
 		{path: "scripts/backup.sh"},
+		{path: "scripts/before-test.sh"},
 		{path: "scripts/check.sh"},
 		{path: "scripts/claim.sh"},
 		{path: "scripts/drain.sh"},
+		{path: "scripts/extract.sh"},
 		{path: "scripts/handover.sh"},
 		{path: "scripts/history.sh"},
 		{path: "scripts/ready.sh"},
@@ -45,11 +47,22 @@ var mends = []mend{{
 		{path: "scripts/revive.sh"},
 		{path: "scripts/slots.sh"},
 		{path: "scripts/switchover.sh"},
+		{path: "scripts/test-restore.sh"},
 		{path: "scripts/unpack.sh"},
 		{path: "templates/haproxy.cfg"},
 		{path: "templates/patroni.yml"},
 	},
 	run: ". scripts/slots.sh\nsystemctl try-restart mark-log.service\n[ -e /data/postgresql/standby.signal ] || drop_leaked_slots",
+}, {
+	// The timeouts were too short for much data, and nothing showed that a backup was damaged.
+	folder: "valkey", release: "v0.6.0",
+	digest: "0e95e5b35f4c9332f80b7288626e485928680d7ec562bb3034d90008f7148c43",
+	take: []taken{
+		{path: "kind.yaml"},
+		{path: "scripts/backup.sh"},
+		{path: "scripts/before-test.sh"},
+		{path: "scripts/test-restore.sh"},
+	},
 }}
 
 // mend says what the images of a released folder take from today's.

@@ -98,7 +98,8 @@ type Cluster struct {
 	// BackupSchedule applies if the cluster's type and image support backups.
 	BackupSchedule BackupSchedule `json:"backupSchedule,omitzero"`
 	// Task that fills the volumes after the cluster's last restore, if that needed one.
-	VolumesTaskID string `json:"volumesTaskId,omitempty"`
+	VolumesTaskID string       `json:"volumesTaskId,omitempty"`
+	RestoreTests  RestoreTests `json:"restoreTests,omitzero"`
 	// What the cluster is doing, and what waits for its turn. The state does not tell all of them apart.
 	Operations []ClusterOperation `json:"operations,omitempty"`
 	// Whether a change of version was canceled, so that nodes of the previous image stay.

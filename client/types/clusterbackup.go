@@ -129,6 +129,10 @@ type BackupSchedule struct {
 	SkipVolumes bool `json:"skipVolumes,omitempty"`
 	// How long the change log is kept, 5 to 2016000. Default: keep times the interval, but never shorter than it was.
 	RetentionMinutes int `json:"retentionMinutes,omitempty"`
+	// Time between restore tests, 5 to 129600. Default: a week, or no tests for a cluster from before v0.7.0.
+	TestIntervalMinutes int `json:"testIntervalMinutes,omitempty"`
+	// Run no scheduled restore tests.
+	SkipTests bool `json:"skipTests,omitempty"`
 }
 
 // LogRetention returns how far back the cluster's change log reaches, if it has one.

@@ -34,7 +34,7 @@ type ClusterKind struct {
 	Actions []ClusterAction `json:"actions,omitempty"`
 	// Roles of the logins for applications. A type without any has no such logins.
 	LoginRoles []LoginRole `json:"loginRoles,omitempty"`
-	// Values: addOns, advancedSettings, autoscaling, backups, certificates, changeLog, converged, hardening, kubeconfig, labels, metrics, podCidr, registryPasswords, serviceCidr, sharedService, workloads.
+	// Values: addOns, advancedSettings, autoscaling, backups, certificates, changeLog, converged, hardening, kubeconfig, labels, metrics, podCidr, registryPasswords, restoreTests, serviceCidr, sharedService, workloads.
 	Features []KindFeature `json:"features,omitempty"`
 	// A command to try once 'pleiad cluster env' has set up the client.
 	Example string `json:"example,omitempty"`
@@ -58,6 +58,7 @@ const (
 	FeatureMetrics           KindFeature = "metrics" // nodes send metrics to their project's monitoring store
 	FeaturePodCIDR           KindFeature = "podCidr"
 	FeatureRegistryPasswords KindFeature = "registryPasswords" // nodes sign in at registries
+	FeatureRestoreTests      KindFeature = "restoreTests"      // a node can restore a backup beside its own data
 	FeatureServiceCIDR       KindFeature = "serviceCidr"
 	FeatureSharedService     KindFeature = "sharedService" // other clusters can use the service nodes
 	FeatureWorkloads         KindFeature = "workloads"     // the server can list them through Kubernetes' API

@@ -86,7 +86,7 @@ groups:
     annotations:
       summary: A CA of cluster {{ $labels.cluster }} expires within 90 days. Move its workloads to a new cluster.
   - alert: ClusterUnhealthy
-    expr: max without (instance) (pleiad_cluster_condition{condition=~".+Ready|NodesReplaced|BackedUp|ChangesSaved"}) == 0
+    expr: max without (instance) (pleiad_cluster_condition{condition=~".+Ready|NodesReplaced|BackedUp|ChangesSaved|RestoreTested"}) == 0
     for: 15m
     labels: {severity: warning}
     annotations:

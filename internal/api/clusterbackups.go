@@ -35,6 +35,11 @@ type ClusterBackups interface {
 	ExportBackup(ctx context.Context, id string, w io.Writer) error
 }
 
+// RestoreTests is the service that tests the backups of clusters.
+type RestoreTests interface {
+	TestRestore(ctx context.Context, clusterID string) (*model.Task, error)
+}
+
 var clusterBackups = &noun[model.ClusterBackup]{
 	description: description{tag: "backups", kind: "backup", path: "/v1/backups", notFound: model.CodeBackupNotFound},
 	source:      stored(store.ClusterBackups, "clusterId", "projectId"),
@@ -61,6 +66,8 @@ func clusterBackupRoutes(s *server) {
 	protectionRoute(s, n, "ClusterBackup", policy.Delete, s.Protection.ProtectBackup)
 	change(s, n.op("setBackupSchedule", "PUT /v1/clusters/{id}/backup_schedule", "Set when a cluster is backed up"), clusters, service.SetBackupSchedule)
 	change(s, n.op("restoreCluster", "POST /v1/clusters/{id}/restore", "Return a cluster to the state in one of its backups"), clusters, service.RestoreCluster)
+	act(s, n.op("testClusterRestore", "POST /v1/clusters/{id}/restore_tests", "Restore a cluster's newest backup away from its data"), clusters,
+		s.RestoreTests.TestRestore)
 	get(s, n.op("getClusterBackup", "GET /v1/backups/{id}", "Show a backup of a cluster"), n)
 	act(s, n.op("deleteClusterBackup", "DELETE /v1/backups/{id}", "Delete a backup of a cluster"), n, service.DeleteBackup)
 	downloadRoute(s, n.op("downloadClusterBackup", "GET /v1/backups/{id}/content", "Download a backup of a cluster, decrypted"))

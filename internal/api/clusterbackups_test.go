@@ -18,6 +18,9 @@ type fakeClusterBackups struct{ *calls }
 func (f fakeClusterBackups) CreateBackup(_ context.Context, id string, s model.ClusterBackupCreateSpec) (*model.Task, error) {
 	return f.record("CreateBackup " + id + " " + s.Name)
 }
+func (f fakeClusterBackups) TestRestore(_ context.Context, id string) (*model.Task, error) {
+	return f.record("TestRestore " + id)
+}
 func (f fakeClusterBackups) DeleteBackup(_ context.Context, id string) (*model.Task, error) {
 	return f.record("DeleteBackup " + id)
 }

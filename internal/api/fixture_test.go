@@ -133,7 +133,7 @@ func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) 
 			Files: fakeFiles{c}, Previews: fakePage{c}, History: fakePage{c}, Usage: fakePage{c}, Consoles: fakePage{c}, Watcher: fakePage{c}, Browsers: fakePage{c},
 			Tenants: fakeTenants{c}, ResourceTickets: fakeTickets{c}, Projects: fakeProjects{c}, Roles: fakeRoles{c},
 			Pools: fakePools{c}, WarmPools: fakePools{c}, ClusterBackups: fakeClusterBackups{c}, ChangeLogs: fakeChangeLogs{}, Buckets: fakeBackupStorage{c},
-			ClusterActions: fakeOperations{c}, ClusterLogins: fakeOperations{c}, Upgrades: fakeUpgrades{c}, SBOMs: fakeUpgrades{c},
+			RestoreTests: fakeClusterBackups{c}, ClusterActions: fakeOperations{c}, ClusterLogins: fakeOperations{c}, Upgrades: fakeUpgrades{c}, SBOMs: fakeUpgrades{c},
 			ClusterNodes: fakeInside{c}, NodeAccess: fakeInside{c}, Workloads: fakeInside{c}, Calls: fakeInside{c},
 			Volumes: fakeVolumes{}, AddOnTokens: fakeVolumes{}, ProviderChecks: fakeProviderChecks{},
 			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c}, Machines: fakeMachines{c},

@@ -68,6 +68,7 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/webhooks/{id}/test":                      "TestWebhook webhook",
 		"DELETE /v1/webhooks/{id}":                         "DeleteWebhook webhook",
 		"POST /v1/clusters/{id}/backups":                   "CreateBackup cluster a",
+		"POST /v1/clusters/{id}/restore_tests":             "TestRestore cluster",
 		"PUT /v1/clusters/{id}/backup_schedule":            "SetBackupSchedule cluster 3",
 		"POST /v1/clusters/{id}/recovery":                  "RecoverCluster cluster backup",
 		"POST /v1/clusters/{id}/restore":                   "RestoreCluster cluster backup",

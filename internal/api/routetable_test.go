@@ -68,6 +68,7 @@ var table = []struct {
 	{"GET /v1/projects/{id}/backups", vmReaders, "/v1/projects/project/backups", ""},
 	{"GET /v1/clusters/{id}/backups", clusterReaders, "/v1/clusters/cluster/backups", ""},
 	{"POST /v1/clusters/{id}/backups", clusterWriters, "/v1/clusters/cluster/backups", `{"name":"a"}`},
+	{"POST /v1/clusters/{id}/restore_tests", clusterWriters, "/v1/clusters/cluster/restore_tests", ""},
 	{"PUT /v1/clusters/{id}/backup_schedule", clusterOwners, "/v1/clusters/cluster/backup_schedule", `{"keep":3}`},
 	{"GET /v1/clusters/{id}/recovery", clusterOwners, "/v1/clusters/cluster/recovery", ""},
 	{"POST /v1/clusters/{id}/recovery", clusterOwners, "/v1/clusters/cluster/recovery", `{"backupId":"backup"}`},

@@ -291,6 +291,7 @@ var rules = map[string]rule{
 	"GET /v1/projects/{id}/backups":         need(policy.Find, projects),
 	"GET /v1/clusters/{id}/backups":         need(policy.View, clusters),
 	"POST /v1/clusters/{id}/backups":        need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/restore_tests":  need(policy.Change, clusters),
 	"PUT /v1/clusters/{id}/backup_schedule": need(policy.Grant, clusters), // it deletes backups
 	"POST /v1/clusters/{id}/restore":        need(policy.Grant, clusters), // it brings back revoked rights
 	"GET /v1/clusters/{id}/recovery":        need(policy.Grant, clusters),

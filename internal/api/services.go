@@ -69,6 +69,7 @@ type Services struct {
 	VMs             VMs
 	Disks           Disks
 	ClusterBackups  ClusterBackups
+	RestoreTests    RestoreTests
 	DataBackups     DataBackups
 	DataRestores    DataRestores
 	Repositories    Repositories
@@ -135,6 +136,7 @@ func ServicesOf(c *control.Controller) Services {
 		VMs:             c.VMs,
 		Disks:           c.Disks,
 		ClusterBackups:  c.Backups,
+		RestoreTests:    c.RestoreTests,
 		DataBackups:     c.DataBackups,
 		DataRestores:    c.DataRestores,
 		Repositories:    c.Repositories,

@@ -39,6 +39,12 @@ func (e Encrypted) Copy(ctx context.Context, w io.Writer) (int64, error) {
 	return sio.Decrypt(w, strictReader{file}, e.config())
 }
 
+// IsDamage reports whether Copy has failed because of the file's content.
+func IsDamage(err error) bool {
+	_, is := errors.AsType[sio.Error](err)
+	return is
+}
+
 // Check returns nil if the file exists.
 func (e Encrypted) Check(ctx context.Context) error {
 	file, err := e.In.Open(ctx, e.Name)

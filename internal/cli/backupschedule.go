@@ -19,6 +19,8 @@ type scheduleFlags struct {
 	keep             int
 	on, off          bool
 	skipVolumes      bool
+	testEvery        time.Duration
+	skipTests        bool
 }
 
 func backupSchedule(s *session) *cobra.Command {
@@ -26,7 +28,7 @@ func backupSchedule(s *session) *cobra.Command {
 	c := clusters.objectCommand(s, "schedule", "Show or change when a cluster is backed up", nil)
 	c.Use = "schedule CLUSTER"
 	c.Example = `  pleiad cluster backup schedule demo --every 6h --keep 28
-  pleiad cluster backup schedule db --retention 168h`
+  pleiad cluster backup schedule db --retention 168h --test-every 24h`
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		if err := flags.check(c.Flags().Changed); err != nil {
 			return err
@@ -40,7 +42,12 @@ func backupSchedule(s *session) *cobra.Command {
 		if c.Flags().Changed("skip-volumes") {
 			schedule.SkipVolumes = flags.skipVolumes
 		}
-		if slices.ContainsFunc([]string{"every", "keep", "retention", "on", "off", "skip-volumes"}, c.Flags().Changed) {
+		if c.Flags().Changed("skip-tests") || c.Flags().Changed("test-every") {
+			schedule.SkipTests = flags.skipTests
+		}
+
+		changing := []string{"every", "keep", "retention", "on", "off", "skip-volumes", "test-every", "skip-tests"}
+		if slices.ContainsFunc(changing, c.Flags().Changed) {
 			if found, err = setSchedule(ctx, s, api, found, schedule); err != nil {
 				return err
 			}
@@ -54,6 +61,8 @@ func backupSchedule(s *session) *cobra.Command {
 	f.DurationVar(&flags.retention, "retention", 0, "`DURATION` for which the change log is kept, so that a restore can reach any time in it")
 	f.BoolVar(&flags.off, "off", false, "take no scheduled backups, and do not rebuild a lost control plane automatically")
 	f.BoolVar(&flags.skipVolumes, "skip-volumes", false, "leave out the contents of volumes; --skip-volumes=false includes them again")
+	f.DurationVar(&flags.testEvery, "test-every", 0, "`DURATION` between restore tests, 5m to 90d")
+	f.BoolVar(&flags.skipTests, "skip-tests", false, "run no scheduled restore tests")
 	f.BoolVar(&flags.on, "on", false, "undo --off")
 	return c
 }
@@ -67,6 +76,10 @@ func (f scheduleFlags) check(changed func(flag string) bool) error {
 		return usagef("--every must be a positive number of whole minutes (was %s)", f.every)
 	case changed("retention") && !wholeMinutes(f.retention):
 		return usagef("--retention must be a positive number of whole minutes (was %s)", f.retention)
+	case changed("test-every") && !wholeMinutes(f.testEvery):
+		return usagef("--test-every must be a positive number of whole minutes (was %s); --skip-tests turns the tests off", f.testEvery)
+	case changed("test-every") && f.skipTests:
+		return usagef("--test-every and --skip-tests exclude each other")
 	case changed("keep") && f.keep < 1:
 		return usagef("--keep must be 1 or more (was %d)", f.keep)
 	}
@@ -80,6 +93,9 @@ func (f scheduleFlags) applyTo(was types.BackupSchedule) types.BackupSchedule {
 		Keep:             cmp.Or(f.keep, was.Kept()),
 		RetentionMinutes: cmp.Or(int(f.retention.Minutes()), was.RetentionMinutes),
 		SkipVolumes:      was.SkipVolumes,
+
+		TestIntervalMinutes: cmp.Or(int(f.testEvery.Minutes()), was.TestIntervalMinutes),
+		SkipTests:           was.SkipTests,
 	}
 }
 
@@ -103,7 +119,7 @@ func setSchedule(
 	return api.Clusters.Get(ctx, cl.ID)
 }
 
-// scheduleColumns adds the change log's retention for people, if the cluster has one.
+// scheduleColumns adds the change log's retention and the restore tests for people, if the cluster has them.
 func scheduleColumns(ctx context.Context, s *session, api *client.Client, cl *types.Cluster) []column[types.BackupSchedule] {
 	columns := []column[types.BackupSchedule]{
 		{"Enabled", func(b types.BackupSchedule) string { return strconv.FormatBool(!b.Disabled) }},
@@ -117,10 +133,19 @@ func scheduleColumns(ctx context.Context, s *session, api *client.Client, cl *ty
 	if cl.BackupSchedule.SkipVolumes {
 		columns = append(columns, column[types.BackupSchedule]{"Volumes", func(types.BackupSchedule) string { return "left out" }})
 	}
-	if k, err := kindOf(ctx, api, cl); err != nil || !k.Has(types.FeatureChangeLog) {
+
+	k, err := kindOf(ctx, api, cl)
+	if err != nil {
 		return columns
 	}
-	return append(columns, column[types.BackupSchedule]{"Retention", func(types.BackupSchedule) string {
-		return cl.LogRetention().String() + " of changes"
-	}})
+
+	if k.Has(types.FeatureChangeLog) {
+		columns = append(columns, column[types.BackupSchedule]{"Retention", func(types.BackupSchedule) string {
+			return cl.LogRetention().String() + " of changes"
+		}})
+	}
+	if k.Has(types.FeatureRestoreTests) {
+		columns = append(columns, column[types.BackupSchedule]{"Restore tests", func(types.BackupSchedule) string { return testScheduleText(cl) }})
+	}
+	return columns
 }

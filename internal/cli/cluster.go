@@ -59,6 +59,7 @@ var clusterChoices = slices.Concat([]column[types.Cluster]{
 	{"In progress", operationsText},
 	{"Data disks", func(c types.Cluster) string { return gigabytesText(c.DataDiskGB) }},
 	{"Settings", func(c types.Cluster) string { return pairsText(c.Settings) }},
+	{"Restore test", lastRestoreText},
 }, optionColumns(), []column[types.Cluster]{
 	clusterOutdated,
 })

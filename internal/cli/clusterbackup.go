@@ -56,7 +56,8 @@ var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 
 func clusterBackupCommand(s *session) *cobra.Command {
 	c := clusterBackups.command(s,
-		backupCreate(s), backupList(s), backupShow(s), backupTimes(s), backupRestore(s), backupDownload(s), backupSchedule(s))
+		backupCreate(s), backupList(s), backupShow(s), backupTimes(s), backupRestore(s), backupDownload(s), backupSchedule(s),
+		backupTest(s))
 	c.Use = "backup"
 	return c
 }

@@ -24,6 +24,7 @@ var outcomes = map[string]string{
 	"CHANGE_CLUSTER_ADD_ONS":            "Changed the add-ons of %s",
 	"CHANGE_CLUSTER_VERSION":            "Upgraded %s",
 	"CHECK_CLUSTER_UPGRADE":             "Nothing stands in the way of upgrading %s",
+	"TEST_CLUSTER_RESTORE":              "The newest backup of %s can be restored",
 	"CONFIGURE_CLUSTER":                 "Enabled the cluster type in %s",
 	"CREATE_CLUSTER_LOGIN":              "Added the login to %s",
 	"CREATE_HOST":                       "Registered %s",

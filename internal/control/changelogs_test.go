@@ -293,3 +293,18 @@ func TestRestoreLeavesALargeFileToTheNode(t *testing.T) {
 	_, err := w.restoreTo(b.ID, "")
 	w.refused(err, model.CodeBackupNotFound)
 }
+
+func TestDamagedFileIsRefusedAtTheNextAttempt(t *testing.T) {
+	w := newLogWorld(t)
+	b := w.backup(w.Done(w.backUp(w.cluster)))
+	file := w.file(b.Replicas[0], b.ID)
+	w.check(os.Truncate(file, b.Size-1))
+
+	for _, wantsData := range []bool{true, false} {
+		var got strings.Builder
+		checkRefusal(t, w.s.Backups.ExportBackup(t.Context(), b.ID, &got), "is damaged")
+		if got.Len() > 0 != wantsData {
+			t.Errorf("got %d bytes, want some: %t", got.Len(), wantsData)
+		}
+	}
+}

@@ -33,6 +33,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
 	"github.com/pleiad/pleiad/internal/control/cluster/photon"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
+	"github.com/pleiad/pleiad/internal/control/cluster/restoretests"
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
 	"github.com/pleiad/pleiad/internal/control/cluster/solo"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
@@ -178,6 +179,7 @@ type Controller struct {
 	Authority  *authority.Service
 	Sets       *sets.Service
 
+	RestoreTests *restoretests.Service
 	DataBackups  *databackups.Service
 	DataRestores *datarestores.Service
 	Repositories *repositories.Service
@@ -285,6 +287,8 @@ func New(cfg Config) *Controller {
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core), servicing.RestartFollower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
+	tests := restoretests.Core{Base: base, Clusters: core}
+	runner.Register(restoretests.Reconciler{Core: tests})
 	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket, HasRepositories: data.Repositories.InBucket})
 	runner.Register(buckets.Sweeper{Registry: storage})
 	runner.Register(data.reconcilers...)
@@ -359,6 +363,7 @@ func New(cfg Config) *Controller {
 		Causes:     causes,
 		Sets:       &sets.Service{Types: core.Types(), Writer: users, Hosts: drift.Inspector{Base: base, Sessions: sessions}},
 
+		RestoreTests: &restoretests.Service{Core: tests, Writer: users},
 		DataBackups:  &databackups.Service{Core: data.Core.Core, Writer: users},
 		DataRestores: &datarestores.Service{Core: data.Core, Writer: users},
 		Repositories: &repositories.Service{Registry: data.Repositories, Writer: users},

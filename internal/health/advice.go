@@ -30,6 +30,14 @@ func SeverityOf(conditionType string) Severity {
 	return Problem
 }
 
+// Rate is like SeverityOf, but also considers the status and the reason.
+func Rate(c model.Condition) Severity {
+	if c.Status == Unknown && c.Reason == model.ReasonNotTested {
+		return Note
+	}
+	return SeverityOf(c.Type)
+}
+
 // ActionOf returns what to do about a condition that is not True: its own action, or else a default.
 func ActionOf(cl *model.Cluster, c model.Condition) string {
 	if c.AwaitsFirstBackup() {

@@ -165,7 +165,7 @@ func (f Facts) findingOf(c model.Condition) Finding {
 	if c.AwaitsFirstBackup() && !f.Cluster.BackupSchedule.Disabled {
 		return Finding{Note, "condition", c.Type, c.Status + ": " + c.Message, "Pleiad takes one within five minutes"}
 	}
-	return Finding{SeverityOf(c.Type), "condition", c.Type, c.Status + ": " + cmp.Or(c.Message, c.Reason), ActionOf(f.Cluster, c)}
+	return Finding{Rate(c), "condition", c.Type, c.Status + ": " + cmp.Or(c.Message, c.Reason), ActionOf(f.Cluster, c)}
 }
 
 func lostQuorum(c model.Condition) bool { return c.Reason == model.ReasonQuorumLost }

@@ -135,6 +135,11 @@ var Types = []Type{
 		Action:  "remove the cause, and " + actionBackUp,
 	},
 	{
+		Name: model.ConditionRestoreTested, Of: "cluster",
+		Meaning: "The last [restore test](../use/restore-tests.md) has failed. Unknown (`NotTested`) is only a note: the test could not run, and the message says why.",
+		Action:  "remove the cause, and run 'pleiad cluster backup test CLUSTER'",
+	},
+	{
 		Name: conditionReconciled, Of: "cluster",
 		Meaning: "The server keeps failing to work on the cluster. The message has the cause, or a reference to the log.",
 		Action:  "ask an operator to look at the server's log",

@@ -121,6 +121,10 @@ type Cluster struct {
 	Update         *RunningUpdate   `json:"runningUpdate,omitempty" client:"-"`
 	Action         *RunningAction   `json:"runningAction,omitempty" client:"-"`
 	Restart        *RunningRestart  `json:"runningRestart,omitempty" client:"-"`
+
+	RestoreTests RestoreTests        `json:"restoreTests,omitzero"`
+	RestoreTest  *RunningRestoreTest `json:"runningRestoreTest,omitempty" client:"-"`
+
 	// Operations are computed for each answer.
 	Operations []ClusterOperation `json:"operations,omitempty" doc:"What the cluster is doing, and what waits for its turn. The state does not tell all of them apart."`
 	// NodesToEvacuate is observed.

@@ -104,6 +104,9 @@ type BackupSchedule struct {
 	SkipVolumes bool `json:"skipVolumes,omitempty" doc:"Leave the contents of volumes out of scheduled backups."`
 
 	RetentionMinutes int `json:"retentionMinutes,omitempty" doc:"How long the change log is kept, 5 to 2016000. Default: keep times the interval, but never shorter than it was."`
+
+	TestIntervalMinutes int  `json:"testIntervalMinutes,omitempty" doc:"Time between restore tests, 5 to 129600. Default: a week, or no tests for a cluster from before v0.7.0."`
+	SkipTests           bool `json:"skipTests,omitempty" doc:"Run no scheduled restore tests."`
 }
 
 // maxRetentionMinutes is as long as the most backups at the longest interval reach.
@@ -142,6 +145,9 @@ func (s BackupSchedule) Validate() error {
 	}
 	if m := s.RetentionMinutes; m != 0 && (m < 5 || m > maxRetentionMinutes) {
 		return Errorf(CodeInvalidEntity, "retentionMinutes must be 5 to %d, which is 200 weeks (was %d)", maxRetentionMinutes, m)
+	}
+	if m := s.TestIntervalMinutes; m != 0 && (m < 5 || m > maxTestMinutes) {
+		return Errorf(CodeInvalidEntity, "testIntervalMinutes must be 5 to %d, which is 90 days (was %d)", maxTestMinutes, m)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ type ClusterKind struct {
 	Options      []ClusterOption  `json:"options,omitempty" doc:"Options that a cluster of this type can have."`
 	Actions      []ClusterAction  `json:"actions,omitempty"`
 	LoginRoles   []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
-	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,serviceCidr,sharedService,workloads"`
+	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,restoreTests,serviceCidr,sharedService,workloads"`
 	Example      string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
 }
 
@@ -50,6 +50,7 @@ const (
 	FeatureMetrics           KindFeature = "metrics" // nodes send metrics to their project's monitoring store
 	FeaturePodCIDR           KindFeature = "podCidr"
 	FeatureRegistryPasswords KindFeature = "registryPasswords" // nodes sign in at registries
+	FeatureRestoreTests      KindFeature = "restoreTests"      // a node can restore a backup beside its own data
 	FeatureServiceCIDR       KindFeature = "serviceCidr"
 	FeatureSharedService     KindFeature = "sharedService" // other clusters can use the service nodes
 	FeatureWorkloads         KindFeature = "workloads"     // the server can list them through Kubernetes' API

@@ -47,6 +47,7 @@ var All = []Operation{
 	{Name: model.OpCheckUpgrade, Title: "upgrade check", Class: Check, Route: "POST /v1/clusters/{id}/check_upgrade"},
 	{Name: model.OpCreateBackup, Title: "backup", Class: Backup, Route: "POST /v1/clusters/{id}/backups",
 		Cancel: "discard the backup"},
+	{Name: model.OpTestRestore, Title: "restore test", Class: Test, Route: "POST /v1/clusters/{id}/restore_tests", Cancel: "stop the test"},
 	{Name: model.OpRestore, Title: "restore", Class: Restore, Route: "POST /v1/clusters/{id}/restore",
 		Lasts: "the restore has begun to replace the control plane", Instead: "wait until it ends, or restore another backup"},
 	{Name: model.OpRecover, Title: "recovery", Class: Restore, Route: "POST /v1/clusters/{id}/recovery",

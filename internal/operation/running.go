@@ -7,7 +7,7 @@ import (
 )
 
 // Running returns what a cluster is doing, and what waits for its turn. What users have asked for comes first.
-// task is the cluster's own task, or nil. Scheduled backups hold nothing up, and are left out.
+// task is the cluster's own task, or nil. Scheduled backups and restore tests hold nothing up, and are left out.
 func Running(cl *model.Cluster, task *model.Task) []model.ClusterOperation {
 	var l list
 	if task != nil {
@@ -24,6 +24,9 @@ func Running(cl *model.Cluster, task *model.Task) []model.ClusterOperation {
 	}
 	if b := cl.Backup; b != nil && b.HoldsUntil != 0 {
 		l.add(model.OpCreateBackup, b.TaskID, "")
+	}
+	if t := cl.RestoreTest; t != nil && t.TaskID != "" && !cl.EndsRestoreTest() {
+		l.add(model.OpTestRestore, t.TaskID, "")
 	}
 	if cl.AwaitsLastBackup() && task != nil {
 		l[0].WaitsFor = Named(model.OpCreateBackup).Title

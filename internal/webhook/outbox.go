@@ -48,7 +48,7 @@ func (o *Outbox) News(cl *model.Cluster, failedTask string, settling bool) []mod
 	if len(changed) > 0 || !failedAgain {
 		return changed
 	}
-	problems := slices.DeleteFunc(Changes(nil, cl, settling), func(c model.Condition) bool { return health.SeverityOf(c.Type) == health.Note })
+	problems := slices.DeleteFunc(Changes(nil, cl, settling), func(c model.Condition) bool { return health.Rate(c) == health.Note })
 	return problems[:min(len(problems), 1)]
 }
 
@@ -62,7 +62,7 @@ func (o *Outbox) Announce(cl Cluster, changed []model.Condition, now int64) {
 		c.Time = cmp.Or(c.Time, now)
 		o.Pending = append(o.Pending, Event{
 			ID: fmt.Sprintf("%s.%d", o.ID, o.Sequence), Type: TypeCondition, Time: now, Text: textOf(cl, c), Sequence: o.Sequence,
-			Cluster: cl, Condition: c, PreviousStatus: cmp.Or(o.Announced[c.Type], health.True), Severity: health.SeverityOf(c.Type),
+			Cluster: cl, Condition: c, PreviousStatus: cmp.Or(o.Announced[c.Type], health.True), Severity: health.Rate(c),
 		})
 		if o.Announced[c.Type] = c.Status; c.Status == health.True {
 			delete(o.Announced, c.Type)

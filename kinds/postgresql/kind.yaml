@@ -145,6 +145,8 @@ roles:
     forget: scripts/forget.sh
     backup: {run: scripts/backup.sh, timeout: 43200}
     unpack: {run: scripts/unpack.sh, timeout: 43200}
+    beforeTest: {run: scripts/before-test.sh, timeout: 600}
+    testRestore: {run: scripts/test-restore.sh, timeout: 43200}
     restore: {run: scripts/restore.sh, timeout: 3600}
   - name: replica
     description: Serves reads, and never becomes the primary.

@@ -81,10 +81,12 @@ roles:
     found: sed -i "/^replicaof PRIMARY/d; s/ PRIMARY / $PLEIAD_ADDRESS /" /var/lib/valkey/*.conf
     complete: scripts/complete.sh
     drain: scripts/drain.sh
-    revive: {run: scripts/revive.sh, timeout: 900}
-    backup: scripts/backup.sh
-    unpack: scripts/unpack.sh
-    restore: {run: scripts/restore.sh, timeout: 900}
+    revive: {run: scripts/revive.sh, timeout: 3600} # it loads all data, as restore does
+    backup: {run: scripts/backup.sh, timeout: 43200}
+    unpack: {run: scripts/unpack.sh, timeout: 43200}
+    restore: {run: scripts/restore.sh, timeout: 3600}
+    beforeTest: scripts/before-test.sh
+    testRestore: {run: scripts/test-restore.sh, timeout: 43200}
     check: scripts/check-server.sh
     space: scripts/space.sh
     symptoms:

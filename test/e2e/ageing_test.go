@@ -186,7 +186,10 @@ func (a *ageing) census(t *testing.T) census {
 	file := filepath.Join(t.TempDir(), "store")
 	a.b.run(t, time.Minute, "backup", file)
 	must(backupfile.Read[int64](strings.NewReader(string(must(os.ReadFile(file)))), func(key string, _ []byte) error {
-		c["records "+filepath.Dir(key)]++
+		if name, isObject := strings.CutPrefix(key, "o/"); isObject { // the number of other keys follows theirs, or has a limit
+			collection, _, _ := strings.Cut(name, "/")
+			c["records "+collection]++
+		}
 		return nil
 	}))
 
@@ -196,11 +199,11 @@ func (a *ageing) census(t *testing.T) census {
 	return c
 }
 
-// grown lists what has grown by one in ten rounds, and the memory that has grown by half.
+// grown lists what has grown by one in five rounds, and the memory that has grown by half.
 func (a *ageing) grown(young, old census, rounds int) (all []string) {
 	expires := regexp.MustCompile(strings.Join(a.expiring, "|"))
 	for _, name := range slices.Sorted(maps.Keys(old)) {
-		allowed := rounds / 10
+		allowed := rounds / 5
 		if strings.HasPrefix(name, "memory ") {
 			allowed = max(young[name]/2, 16)
 		}

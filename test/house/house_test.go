@@ -74,7 +74,7 @@ var rooms = [][]string{
 	{"internal/control/cluster/observer", "internal/control/cluster/steady"},
 	{"internal/control/cluster/webhooks", "internal/control/cluster/changelogs", "internal/control/cluster/copies"},
 	{"internal/control/cluster/addons", "internal/control/cluster/endpoints", "internal/control/cluster/volumes", "internal/control/cluster/datadisks", "internal/control/cluster/sidetask"},
-	{"internal/control/cluster/admission", "internal/control/cluster/disruptions"},
+	{"internal/control/cluster/admission", "internal/control/cluster/restoretests", "internal/control/cluster/disruptions"},
 	{"internal/control/cluster/updates", "internal/control/cluster/actions", "internal/control/cluster/teardown"},
 	{"internal/control/cluster/clusters"},
 	{"internal/control/cluster/monitoring", "internal/control/cluster/logins", "internal/control/cluster/upgrades", "internal/control/cluster/servicing"},

@@ -93,6 +93,11 @@ func upgradeServer(w *world) {
 			return store.IgnoreNotFound(err)
 		}
 
+		isAction := func(d model.Disruption) bool { return d.Operation == model.OpRunAction }
+		if cl.Action != nil && cl.Disruptions.First(isAction) == nil { // that release had no action that waits for its turn
+			return nil
+		}
+
 		cl.Disruptions, cl.NodesToEvacuate = nil, nil
 		return store.Clusters.Put(tx, cl)
 	}))

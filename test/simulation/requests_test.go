@@ -33,6 +33,7 @@ var requests = []request{
 	{model.OpRestartNode, "node restart", chooseRestart, restartNode},
 	{model.OpRunAction, "cluster run db", chooseAction, runAction},
 	{model.OpCreateBackup, "cluster backup create db", nil, backUp},
+	{model.OpTestRestore, "cluster backup test db", nil, testRestore},
 	{model.OpRestore, "cluster backup restore newest", nil, restore},
 	{model.OpRecover, "cluster recover db", among("", "", "--backup newest"), recoverCluster},
 	{model.OpResumeCluster, "cluster resume db", nil, resume},
@@ -171,6 +172,10 @@ func runAction(ctx context.Context, w *world, args []string) (*model.Task, error
 
 func backUp(ctx context.Context, w *world, _ []string) (*model.Task, error) {
 	return w.Backups.CreateBackup(ctx, w.clusterID, model.ClusterBackupCreateSpec{Name: fmt.Sprint("backup-", w.moves)})
+}
+
+func testRestore(ctx context.Context, w *world, _ []string) (*model.Task, error) {
+	return w.RestoreTests.TestRestore(ctx, w.clusterID)
 }
 
 func (w *world) newestBackup() (id string) {

@@ -14,7 +14,7 @@ var extras = []string{
 
 	"OpBackUpData", "PartVolume", "ConsistencyUnused", "DataSchedule.IsOn", "DataSchedule.Kept",
 	"BackupSchedule.Interval", "BackupSchedule.Kept",
-	"Cluster.AddOn", "Cluster.LogRetention", "Cluster.NodeDiskGB", "Cluster.Pool",
+	"Cluster.AddOn", "Cluster.LogRetention", "Cluster.NodeDiskGB", "Cluster.Pool", "Cluster.RestoreTestInterval", "defaultTestMinutes",
 	"ChangePreview.LosesData",
 	"ClusterBackup.FileName",
 	"ClusterDeleteOptions.Query",

@@ -27,7 +27,7 @@ const (
 	restoreVariable = "RESTORE"
 )
 
-type backupFacts struct{ id, base, restore, time string }
+type backupFacts struct{ id, base, restore, time, mark, scratch string }
 
 // streams reports whether backups pass through pipes, and not through backupFile.
 func (s *spec) streams() bool { return s.Backups.Format != "" }
@@ -60,6 +60,10 @@ func (c *cluster) backupSteps(n *node) []plan.Step {
 	}
 	in := c.scopeOf(n)
 	in.backup = backupFacts{id: running.BackupID, base: running.BaseID}
+	if c.View.Cluster.RestoreTestInterval() > 0 {
+		in.backup.mark = running.BackupID
+	}
+
 	step := nodestate.WithVariable(save.step(in, stepSave, "Save the cluster's data"), backupVariable, running.BackupID)
 	step.Command.TimeoutSeconds = cmp.Or(save.Timeout, backupTimeout)
 	if in.kind.spec.streams() {
@@ -83,7 +87,7 @@ func (p *planner) restoreSteps(n *node, in scope) []plan.Step {
 	started := fmt.Sprint(running.StartedTime)
 	// The backup may have replaced what the script has set up.
 	reconfigure := nodestate.WithVariable(r.Configure.step(in, stepReconfigure, "Configure "+r.kind.spec.Words.Cluster+" again"), restoreVariable, started)
-	in.backup = backupFacts{running.BackupID, running.BaseID, started, running.Target.String()}
+	in.backup = backupFacts{id: running.BackupID, base: running.BaseID, restore: started, time: running.Target.String()}
 	run := func(s *script, id, title string) plan.Step {
 		step := nodestate.WithVariable(s.step(in, id, title), restoreVariable, started)
 		step.Command.TimeoutSeconds = cmp.Or(s.Timeout, backupTimeout)

@@ -95,6 +95,8 @@ func (l *loader) checkRole(path string, r *role) {
 		{(r.Backup == nil) != (r.Restore == nil), "backup", "a role has both backup and restore, or neither"},
 		{r.Backup != nil && l.kind.spec.streams() && r.Unpack == nil, "unpack", "a kind with backups.format needs this script to read a backup"},
 		{r.Unpack != nil && (r.Backup == nil || !l.kind.spec.streams()), "unpack", "this script reads a streamed backup; add backup, restore and backups.format"},
+		{r.TestRestore != nil && (r.Unpack == nil || r.Disk == nil), "testRestore", "this script restores a streamed backup onto the data disk; add unpack and disk"},
+		{r.BeforeTest != nil && r.TestRestore == nil, "beforeTest", "add testRestore, or remove the script"},
 		{r.canReset() && r.Disk == nil, "symptoms", "the remedy reset sets the files of a data disk aside; add disk, or choose another remedy"},
 		{r.Space != nil && r.Disk == nil, "space", "this script is about a data disk; add disk, or remove the script"},
 		{r.Missing != nil && r.PutBack == nil, "missing", "add putBack, which brings back what this script prints"},

@@ -70,6 +70,7 @@ func (k *Kind) Describe() model.ClusterKind {
 		model.FeatureBackups: k.control().Backup != nil, model.FeatureCertificates: s.Access.Credential == credentialCertificate,
 		model.FeatureConverged: s.Converged, model.FeaturePodCIDR: s.Overlay != nil, model.FeatureRegistryPasswords: s.Egress.AuthFile != "",
 		model.FeatureChangeLog: s.Backups.Log, model.FeatureMetrics: s.firstRole(func(r *role) bool { return r.Metrics != nil }) != nil,
+		model.FeatureRestoreTests: k.control().TestRestore != nil,
 	} {
 		if has {
 			d.Features = append(d.Features, feature)

@@ -43,6 +43,7 @@ func (c *cluster) setPlans() []model.Condition {
 	p.appendBackup()
 	conditions = append(conditions, sendMetrics(c)...)
 	appendMend(c)
+	appendRestoreTest(c)
 	return conditions
 }
 

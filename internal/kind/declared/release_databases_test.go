@@ -39,7 +39,12 @@ var databases = []database{
 		"restored":     "it only waits, unless the node has the former data",
 		"revive":       "a survivor that serves keeps its step, and the script is safe to repeat",
 	}},
-	{folder: "valkey", changed: map[string]string{"evictionPolicy": "allkeys-lru"}},
+	{folder: "valkey", changed: map[string]string{"evictionPolicy": "allkeys-lru"}, mended: map[string]string{
+		"save":   "a running backup keeps its step, and later ones write a mark only once a user has asked for tests",
+		"unpack": "it leaves the running server alone",
+		"load":   "only its timeout differs, and the script is safe to repeat",
+		"revive": "only its timeout differs, and the script is safe to repeat",
+	}},
 }
 
 func (d database) releases(t *testing.T) kindtest.Releases {

@@ -154,6 +154,10 @@ type hooks struct {
 	Unpack    *script `yaml:"unpack"`
 	Restore   *script `yaml:"restore"`
 
+	// One node of the control plane runs these to test a backup.
+	BeforeTest  *script `yaml:"beforeTest"`
+	TestRestore *script `yaml:"testRestore"`
+
 	// A leader runs these to remove a node of the role.
 	Drain  *script `yaml:"drain"`
 	Demote *script `yaml:"demote"`

@@ -27,6 +27,8 @@ func listVariables(s *spec) map[string]variable {
 	set("BACKUP_BASE", func(s scope) string { return s.backup.base })
 	set("RESTORE_ID", func(s scope) string { return s.backup.restore })
 	set("RESTORE_TIME", func(s scope) string { return s.backup.time })
+	set("MARK", func(s scope) string { return s.backup.mark })
+	set("SCRATCH", func(s scope) string { return s.backup.scratch })
 	set("SUBJECT_GONE", func(s scope) string { return strconv.FormatBool(s.Subject.Gone) })
 	set("ROSTER", func(s scope) string {
 		return strings.Join(s.Roster.each(func(n nodeFacts) string { return n.Name + " " + n.Address + " " + n.Role }), "\n")

@@ -20,13 +20,14 @@ const (
 	LaneBackup = "backup"
 	LaneRepair = "repair"
 	LaneAction = "action"
+	LaneTest   = "restore-test"
 )
 
 // turnLength is how long an agent without lanes retries one failing lane before the next one.
 const turnLength = time.Minute
 
 func inBackground(lane string) bool {
-	return slices.Contains([]string{LaneSystem, LaneAddOns, LaneBackup, LaneRepair, LaneAction}, lane)
+	return slices.Contains([]string{LaneSystem, LaneAddOns, LaneBackup, LaneRepair, LaneAction, LaneTest}, lane)
 }
 
 // InLane returns copies of the steps that are in a lane.

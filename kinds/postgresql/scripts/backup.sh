@@ -48,7 +48,7 @@ umask 077
 rm -rf $work
 mkdir -p $work/pg_wal $manifests
 cd $work
-# Without its base's manifest, a backup is full; see unpack.sh.
+# Without its base's manifest, a backup is full; see extract.sh.
 base=$(find $manifests -type f -name "${PLEIAD_BACKUP_BASE:-none}")
 [ -z "$base" ] || touch "$base"
 drop_leaked_slots

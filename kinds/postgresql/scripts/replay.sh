@@ -1,6 +1,6 @@
 #!/bin/bash
 # These functions run a PostgreSQL of its own on the folder $new, which only its superuser can reach.
-# shellcheck disable=SC2154 # unpack.sh and revive.sh set the variables
+# shellcheck disable=SC2154 # the scripts that include this one set the variables
 
 query() { as_postgres "$bin/psql" --host "$work" --no-psqlrc --quiet --no-align --tuples-only --command "$1"; }
 stop_replay() { as_postgres "$bin/pg_ctl" stop --silent --pgdata "$new" --timeout 3600 --mode "$1"; }
@@ -20,7 +20,7 @@ replay() {
   as_postgres touch "$new/recovery.signal"
   as_postgres "$bin/postgres" -D "$new" --config_file=/dev/null --hba_file="$work/hba" --listen_addresses= --unix_socket_directories="$work" \
     --max_connections="$PLEIAD_SETTING_MAX_CONNECTIONS" --max_replication_slots=64 --wal_level=logical --min_wal_size=32MB --max_wal_size=64MB \
-    --hot_standby=off --autovacuum=off --max_logical_replication_workers=0 --restart_after_crash=off \
+    --dynamic_shared_memory_type=sysv --hot_standby=off --autovacuum=off --max_logical_replication_workers=0 --restart_after_crash=off \
     --recovery_target_action=promote --restore_command=false "$@" >"$work/log" 2>&1 &
   until grep -qs ^ready "$new/postmaster.pid"; do
     kill -0 $! 2>/dev/null || return 1

@@ -8,6 +8,8 @@ find / /data /run /tmp /dev/shm -xdev -path /usr -prune -o -path '*/log/journal'
 
 ps -e -o comm= | sed 's/ /_/g; s/$/ 1/' | sum processes
 cat /proc/[0-9]*/status 2>/dev/null | awk '$1 == "Name:" { name = $2 } $1 == "RssAnon:" { print name, $2 / 1024 }' | sum memory
-echo "descriptors $(find /proc/[0-9]*/fd -mindepth 1 2>/dev/null | wc -l)"
+for process in /proc/[0-9]*; do
+  echo "$(tr ' ' _ <"$process/comm") $(find "$process/fd" -mindepth 1 | wc -l)"
+done 2>/dev/null | sum descriptors
 echo "units $(systemctl list-units --all --no-legend | wc -l)"
 echo "mounts $(wc -l </proc/1/mounts)"

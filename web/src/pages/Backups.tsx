@@ -139,14 +139,29 @@ function retentionOf(cluster: Cluster): number {
   return retentionMinutes ?? Math.max(keep * intervalMinutes, cluster.formerRetentionMinutes ?? 0);
 }
 
+const hasTests = (cluster: Cluster) => has("restoreTests", kindOf(cluster));
+
+const weekMinutes = 7 * 24 * 60;
+
+/** testsOf returns whether a cluster has scheduled restore tests, and the minutes between them. */
+function testsOf({ backupSchedule, restoreTests }: Cluster) {
+  const { skipTests, testIntervalMinutes } = backupSchedule ?? {};
+  return {
+    on: !skipTests && Boolean(testIntervalMinutes ?? restoreTests?.byDefault),
+    minutes: testIntervalMinutes ?? weekMinutes,
+  };
+}
+
 export function ClusterBackups({ cluster }: { cluster: Cluster }) {
   const { disabled, intervalMinutes, keep } = scheduleOf(cluster);
+  const { passedTime, passedSeconds = 0 } = cluster.restoreTests ?? {};
   return (
     <>
       <div class="toolbar">
         <p class="muted">
           {disabled ? t.backup.unscheduled : t.backup.schedule(intervalMinutes, keep)}
           {!disabled && hasChangeLog(cluster) && ` ${t.backup.retained(retentionOf(cluster))}`}
+          {passedTime && ` ${t.backup.tested(new Date(passedTime).toLocaleString(), passedSeconds)}`}
         </p>
         <Actions
           actions={[
@@ -154,6 +169,11 @@ export function ClusterBackups({ cluster }: { cluster: Cluster }) {
               label: t.backup.changeSchedule,
               when: can("grant", cluster),
               run: () => openDialog(<Schedule cluster={cluster} />),
+            },
+            {
+              label: t.backup.testNow,
+              when: hasTests(cluster) && canChangeNow(cluster),
+              run: () => api.POST("/v1/clusters/{id}/restore_tests", on(cluster)),
             },
             restoreToTimeAction(cluster.id),
             {
@@ -177,6 +197,7 @@ export function ClusterBackups({ cluster }: { cluster: Cluster }) {
 
 function Schedule({ cluster }: { cluster: Cluster }) {
   const { disabled, intervalMinutes, keep, retentionMinutes } = scheduleOf(cluster);
+  const tests = testsOf(cluster);
   const change: Change = (api, values) =>
     api.PUT("/v1/clusters/{id}/backup_schedule", {
       ...on(cluster),
@@ -186,6 +207,7 @@ function Schedule({ cluster }: { cluster: Cluster }) {
         intervalMinutes: Number(values("interval")),
         keep: Number(values("keep")),
         retentionMinutes: Number(values("retention")) || undefined,
+        ...(hasTests(cluster) && { skipTests: !values("tested"), testIntervalMinutes: Number(values("testInterval")) }),
       },
     });
   return (
@@ -205,6 +227,12 @@ function Schedule({ cluster }: { cluster: Cluster }) {
           initial={retentionMinutes}
           placeholder={String(retentionOf(cluster))}
         />
+      )}
+      {hasTests(cluster) && (
+        <>
+          <Checkbox label={t.backup.testsEnabled} name="tested" defaultChecked={tests.on} />
+          <NumberInput label={t.backup.testInterval} name="testInterval" min={5} initial={tests.minutes} />
+        </>
       )}
     </ChangeDialog>
   );

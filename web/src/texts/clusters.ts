@@ -194,6 +194,10 @@ export const clusterTexts = {
     retentionHint: "How far back you can go in time. If this is empty, a schedule can only lengthen it.",
     retained: (minutes: number) =>
       `It keeps all changes for ${minutes % 60 ? `${minutes} minutes` : minutes === 60 ? "an hour" : `${minutes / 60} hours`}.`,
+    testNow: "Test a restore",
+    testsEnabled: "Test restores on a schedule",
+    testInterval: "Minutes between restore tests",
+    tested: (time: string, seconds: number) => `A restore last worked on ${time}, and took ${seconds} s.`,
     deletedProject: "Deleted project",
     expires: "Expires",
     restore: "Restore",

@@ -82,6 +82,7 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 		DiskSizeGB:         spec.DiskSizeGB,
 		ExtendedProperties: spec.ExtendedProperties, AntiAffinity: spec.AntiAffinity, Warm: r.project.WarmFor != "",
 	}
+	cl.RestoreTests.ByDefault = kind.Describe(r.kind).Has(model.FeatureRestoreTests)
 	r.cluster = cl
 	if spec.BackupID != "" {
 		if cl.Restore, err = r.Backups.NewRestore(backup, spec.RestoreTime); err != nil {

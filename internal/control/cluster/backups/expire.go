@@ -41,7 +41,8 @@ func (c *Core) Surplus(cl *model.Cluster) (surplus []*model.ClusterBackup, _ err
 		}
 
 		counted++
-		if counted > cl.BackupSchedule.Kept() && !slices.Contains(needed, b) && !slices.Contains(withVolumes, b.ID) {
+		isNeeded := slices.Contains(needed, b) || slices.Contains(withVolumes, b.ID) || cl.RestoreTest.Reads(b.ID)
+		if counted > cl.BackupSchedule.Kept() && !isNeeded {
 			surplus = append(surplus, b)
 		}
 	}

@@ -48,6 +48,7 @@ type Files struct {
 	peers   Peers
 	queue   *reconcile.Queue
 	writing sync.Map // has the ids of the backups that are being written
+	damaged sync.Map // has the times at which Export has run into damage, by id
 }
 
 // NewFiles returns the Files of a replica. It creates dir when it is needed. peers may be nil.
@@ -211,6 +212,7 @@ func (f *Files) addPresent() error {
 func (f *Files) sync(ctx context.Context, w tasks.Writer, id string) error {
 	b, err := store.ClusterBackups.Get(f.Store, id)
 	if errors.Is(err, store.ErrNotFound) {
+		f.damaged.Delete(id)
 		return os.RemoveAll(f.dir.Path(id))
 	} else if err != nil || b.State != model.StateReady || b.BucketID != "" {
 		return err

@@ -26,8 +26,10 @@ func chooseBase(cl *model.Cluster, b *model.ClusterBackup, all []*model.ClusterB
 	}
 	base := all[increments]
 	lastFailed := model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Status != "True" && !showsOverdue(cl)
+	tested := model.ConditionOf(cl.Conditions, model.ConditionRestoreTested)
 	switch {
 	case lastFailed: // its base may have been the cause
+	case tested.Status == "False" && base.CreatedTime <= tested.Time:
 	case b.LogID == "" || base.LogID != b.LogID: // the cluster may have other data now
 	case b.CreatedTime-base.CreatedTime >= maxBaseAge.Milliseconds():
 	case b.Scheduled && increments+1 >= cl.BackupSchedule.Kept():

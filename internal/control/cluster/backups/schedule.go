@@ -3,6 +3,7 @@ package backups
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
@@ -26,6 +27,16 @@ func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, sched
 			return err
 		}
 
+		described, err := s.Clusters.Types().Describe(cl)
+		if err != nil {
+			return err
+		}
+		asksForTests := schedule.TestIntervalMinutes != 0 && schedule.TestIntervalMinutes != cl.BackupSchedule.TestIntervalMinutes
+		if asksForTests && !described.Has(model.FeatureRestoreTests) {
+			return model.NoRestoreTests(cl)
+		}
+
+		wasTested := cl.RestoreTestInterval() > 0
 		switch hasLog := k.BackupMethod(image).Log; {
 		case hasLog:
 			cl.Reschedule(schedule)
@@ -34,6 +45,10 @@ func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, sched
 		default:
 			return model.Errorf(model.CodeUnsupported, "retentionMinutes: cluster %s has no change log", cl.Name).
 				WithAction("leave out the retention, and choose the number of backups to keep")
+		}
+
+		if wasTested && cl.RestoreTestInterval() == 0 { // nothing would update it
+			cl.Conditions = slices.DeleteFunc(cl.Conditions, func(c model.Condition) bool { return c.Type == model.ConditionRestoreTested })
 		}
 
 		if err := tasks.SetProject(tx, task, cl.ProjectID); err != nil {

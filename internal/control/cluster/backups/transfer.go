@@ -4,7 +4,9 @@ import (
 	"context"
 	"io"
 	"slices"
+	"time"
 
+	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -12,12 +14,16 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// DownloadBackup writes a backup, or its base, for a control plane node that a running restore has told to load it.
+// DownloadBackup writes a backup, or its base, for a control plane node that a running restore or test has told to load it.
 func (s *Service) DownloadBackup(ctx context.Context, nodeID, id string, w io.Writer) error {
 	vm, cl, err := nodeOf(s.Store, nodeID)
 	if err != nil {
 		return err
 	}
+	if cl.RestoreTest.Reads(id) && cl.RestoreTest.NodeID == nodeID {
+		return s.ExportBackup(ctx, id, w)
+	}
+
 	forbidden := model.Errorf(model.CodeAccessForbidden, "node %s is not restoring backup %q", nodeID, model.Clip(id))
 	if needed := cl.Restore != nil && (id == cl.Restore.BackupID || id == cl.Restore.BaseID); !needed || vm.Pool != "" {
 		return forbidden
@@ -61,7 +67,24 @@ func (f *Files) Export(ctx context.Context, id string, w io.Writer) error {
 	if b.State != model.StateReady {
 		return stillRunning(b)
 	}
-	return f.buckets.Conceal(f.read(ctx, b, w))
+	if seen, ok := f.damaged.Load(id); ok && f.Clock().Sub(seen.(time.Time)) < damageRemembered {
+		return damage(b)
+	}
+
+	err = f.read(ctx, b, w)
+	if blob.IsDamage(err) {
+		f.damaged.Store(id, f.Clock())
+		return damage(b)
+	}
+	return f.buckets.Conceal(err)
+}
+
+// damageRemembered is how long Export refuses a damaged file at once. An answer that has begun cannot say why it ends, nor can a
+// node then try another server. Both work at its next attempt.
+const damageRemembered = time.Minute
+
+func damage(b *model.ClusterBackup) error {
+	return model.Errorf(model.CodeBackupNotFound, "the file of backup %s is damaged", b.Name).WithAction("choose another backup")
 }
 
 func nodeOf(r store.Reader, id string) (*model.VM, *model.Cluster, error) {

@@ -113,6 +113,12 @@ func Open(r store.Reader, clusterID string) (*Log, error) {
 	return nil, err
 }
 
+// IsCurrent reports whether the log that takes the changes of a backup's cluster has all since the backup.
+func IsCurrent(r store.Reader, b *model.ClusterBackup) (bool, error) {
+	l, err := Open(r, b.ClusterID)
+	return l != nil && l.continues(b), err
+}
+
 // Continue connects a new backup to its cluster's open log. It opens one if there is none in the backup's bucket.
 func Continue(tx *store.Tx, b *model.ClusterBackup) error {
 	l, err := Open(tx, b.ClusterID)

@@ -23,7 +23,7 @@ import (
 const minFile = 4 << 10
 
 // Service serves nodes and other replicas. A node never names a log: it writes to that of its own
-// cluster, and reads the one that its cluster's restore or recovery replays. While its cluster has no open
+// cluster, and reads the one that its cluster's restore, recovery or test replays. While its cluster has no open
 // log, all its changes count as saved.
 type Service struct {
 	*Core
@@ -235,6 +235,10 @@ func (s *Service) replayedBy(nodeID string) (_ *Log, none model.RestoreTarget, _
 	if cl.Recovery != nil && slices.Contains(cl.Recovery.Survivors, nodeID) {
 		l, err := Logs.Get(s.Store, cl.Recovery.LogID)
 		return l, none, store.IgnoreNotFound(err)
+	}
+	if test := cl.RestoreTest; test != nil && test.NodeID == nodeID && test.Replays && !cl.EndsRestoreTest() {
+		l, err := Open(s.Store, cl.ID)
+		return l, none, err
 	}
 	if cl.Restore == nil || cl.Restore.Target == none {
 		return nil, none, model.Errorf(model.CodeAccessForbidden, "cluster %s is not being restored to a time", cl.Name)

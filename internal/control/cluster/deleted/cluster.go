@@ -61,7 +61,7 @@ func (r request) successor(from source) (*model.Cluster, error) {
 		ClusterOptions: was.ClusterOptions, Settings: was.Settings, Logins: was.Logins, BackupSchedule: was.BackupSchedule,
 		SubnetID: was.SubnetID, AdditionalSubnetIDs: was.AdditionalSubnetIDs, PodCIDR: was.PodCIDR, ServiceCIDR: was.ServiceCIDR,
 		Egress: was.Egress, PasswordsFor: was.PasswordsFor, ExtendedProperties: map[string]string{},
-		RoleBindings: r.roles(was.RoleBindings), Creator: was.Creator,
+		RoleBindings: r.roles(was.RoleBindings), Creator: was.Creator, RestoreTests: was.RestoreTests,
 	}
 	cl.Tags, cl.DeletionProtection = was.Tags, r.project.DefaultDeletionProtection
 	maps.Copy(cl.ExtendedProperties, was.ExtendedProperties)

@@ -35,3 +35,12 @@ SELECT to_regrole('pleiad_logins') IS NULL AS missing \gset
   CREATE VIEW pleiad.logins AS SELECT r.oid, rolname, rolcanlogin FROM pg_roles r JOIN pg_auth_members ON member = r.oid
     WHERE pg_get_userbyid(roleid) = 'pleiad_logins';
 \endif
+
+-- A restore test looks for its mark here; see before-test.sh.
+SELECT to_regclass('pleiad.mark') IS NULL AS missing \gset
+\if :missing
+  CREATE TABLE pleiad.mark AS SELECT ''::text AS mark;
+  GRANT USAGE ON SCHEMA pleiad TO replicator;
+  GRANT UPDATE ON pleiad.mark TO replicator;
+  GRANT EXECUTE ON FUNCTION pg_create_restore_point TO replicator;
+\endif
