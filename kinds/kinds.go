@@ -69,7 +69,7 @@ func Load(folder fs.FS) (*declared.Kind, error) {
 	return k, err
 }
 
-// Definition returns the part of a folder that servers need: kind.yaml, the scripts and the
+// Definition returns the part of a folder that servers need: kind.yaml, parameters.yaml, the scripts and the
 // templates, by path. The texts are UTF-8 with Unix line ends, however they were saved.
 func Definition(folder fs.FS) (map[string]string, error) {
 	spec, err := folderfile.Find(folder, specFile)
@@ -80,6 +80,15 @@ func Definition(folder fs.FS) (map[string]string, error) {
 	if files[specFile], err = readText(folder, spec); err != nil {
 		return nil, err
 	}
+
+	table, err := folderfile.Find(folder, declared.ParametersFile)
+	if err == nil {
+		files[declared.ParametersFile], err = readText(folder, table)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+
 	skip := func(name string) bool { return strings.HasPrefix(path.Base(name), ".") || folderfile.IsLeftover(name) }
 	total := 0
 	read := func(name string, d fs.DirEntry, err error) error {

@@ -31,19 +31,27 @@ var mends = []mend{{
 		{path: "files/usr/local/sbin/save-last-changes"},
 		{path: "files/usr/local/sbin/start-patroni"},
 		{path: "files/usr/local/sbin/tend-summarizer"},
+		{path: "files/usr/local/sbin/update-grants", was: "151d653d2797a114a42476606b16e16b0b17d363253d844fc45d301d78c2e181"},
+		{path: "files/usr/share/postgresql/17/extension/pleiad--1.sql"},
+		{path: "files/usr/share/postgresql/17/extension/pleiad.control"},
 		{path: "kind.yaml"},
+		{path: "parameters.yaml"},
+		{path: "scripts/apply.sh"},
 		{path: "scripts/backup.sh"},
 		{path: "scripts/before-test.sh"},
 		{path: "scripts/check.sh"},
 		{path: "scripts/claim.sh"},
 		{path: "scripts/drain.sh"},
 		{path: "scripts/extract.sh"},
+		{path: "scripts/found.sh"},
 		{path: "scripts/handover.sh"},
 		{path: "scripts/history.sh"},
+		{path: "scripts/parameters.sh"},
 		{path: "scripts/ready.sh"},
 		{path: "scripts/rejoin.sh"},
 		{path: "scripts/replay.sh"},
 		{path: "scripts/restore.sh"},
+		{path: "scripts/review.sh"},
 		{path: "scripts/revive.sh"},
 		{path: "scripts/slots.sh"},
 		{path: "scripts/switchover.sh"},
@@ -51,17 +59,24 @@ var mends = []mend{{
 		{path: "scripts/unpack.sh"},
 		{path: "templates/haproxy.cfg"},
 		{path: "templates/patroni.yml"},
+		{path: "templates/shared.json"},
 	},
 	run: ". scripts/slots.sh\nsystemctl try-restart mark-log.service\n[ -e /data/postgresql/standby.signal ] || drop_leaked_slots",
 }, {
-	// The timeouts were too short for much data, and nothing showed that a backup was damaged.
+	// The timeouts were too short for much data. Nothing showed that a backup was damaged, or that the memory was full.
 	folder: "valkey", release: "v0.6.0",
 	digest: "0e95e5b35f4c9332f80b7288626e485928680d7ec562bb3034d90008f7148c43",
 	take: []taken{
 		{path: "kind.yaml"},
+		{path: "parameters.yaml"},
+		{path: "scripts/apply.sh"},
 		{path: "scripts/backup.sh"},
 		{path: "scripts/before-test.sh"},
+		{path: "scripts/review.sh"},
 		{path: "scripts/test-restore.sh"},
+		{path: "templates/parameters"},
+		{path: "templates/users.acl"},
+		{path: "templates/valkey.conf"},
 	},
 }}
 
@@ -75,7 +90,7 @@ type mend struct {
 
 // taken is a file that replaces or joins those of a released folder.
 type taken struct {
-	// path is kind.yaml, or a path below scripts/, templates/ or files/.
+	// path is kind.yaml, parameters.yaml, or a path below scripts/, templates/ or files/.
 	path string
 	// from is the file in today's folder, if the one at path needs a newer image.
 	from string

@@ -92,6 +92,10 @@ targets:
       - {name: valkey, minutes: 15, paths: kinds/valkey/ test/e2e/valkey_, with: {RUN: TestDatabases/valkey}}
       - {name: meetings, minutes: 10, paths: test/e2e/arbiter_ internal/control/cluster/servicing/, with: {RUN: TestOperationsMeet}}
       - {name: mistakes, minutes: 10, paths: test/e2e/mistakes_ internal/control/cluster/backups/ internal/control/cluster/deleted/, with: {RUN: TestMistakes}}
+      - name: applications
+        minutes: 15
+        paths: kinds/{postgresql,valkey}/ internal/model/parameter.go test/e2e/{parameters_,testdata/shop}
+        with: {RUN: TestApplicationNeeds}
       - name: restore-tests
         minutes: 20
         paths: kinds/{postgresql,valkey}/ internal/control/cluster/restoretests/ internal/kind/diskspace/ test/e2e/restoretest_

@@ -25,6 +25,8 @@ type ClusterKind struct {
 	// Roles of the nodes, starting with the control plane.
 	Roles    []NodeRole       `json:"roles"`
 	Settings []ClusterSetting `json:"settings,omitempty"`
+	// Parameters of the software that users can set like settings.
+	Parameters []ClusterParameter `json:"parameters,omitempty"`
 	// Names of the settings for which a pool can have its own value.
 	PoolSettings []string `json:"poolSettings,omitempty"`
 	// Names of the settings that a copy of a cluster does not inherit.

@@ -16,6 +16,7 @@ import (
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/convert"
+	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -35,7 +36,7 @@ func (f *shapeFlags) add(s *session, c *cobra.Command, spec *types.ClusterCreate
 		set.IntVarP(&f.workers, "worker-count", "c", 1, "`NUMBER` of workers; a type can have its own default")
 		set.IntVar(&f.controlPlane, "control-plane", 1, "`NUMBER` of control plane nodes, usually 1, 3 or 5; a type can have its own default")
 		set.StringSliceVar(&f.roles, "role", nil, "number of nodes in a role of the type as `NAME=COUNT`; may be repeated")
-		set.StringArrayVar(&f.values, "set", nil, "setting of the type as `NAME=VALUE`, or of an add-on as ADD-ON.NAME=VALUE; may be repeated")
+		set.StringArrayVar(&f.values, "set", nil, "setting or parameter of the type as `NAME=VALUE`, or of an add-on as ADD-ON.NAME=VALUE; may be repeated")
 	})
 	must(c.RegisterFlagCompletionFunc("type", completeEnabledTypes(s)))
 	must(c.RegisterFlagCompletionFunc("role", completeForType(s, roleWords)))
@@ -62,6 +63,10 @@ func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spe
 	}
 	spec.Type = string(types.ClusterTypeOf(spec.Type))
 	f.kind = kindNamed(all, spec.Type)
+	if f.kind != nil && len(f.kind.Parameters) > 0 {
+		takeForParameters(spec)
+	}
+
 	// Another image may define the type differently, so only the server can check the names then.
 	if f.kind != nil && !c.Flags().Changed("image-id") {
 		if err := checkNames(f.kind, spec); err != nil {
@@ -117,6 +122,16 @@ func (f *shapeFlags) parse(c *cobra.Command, spec *types.ClusterCreateSpec) (err
 	}
 	spec.AddOnValues, err = parseAddOnValues(ofAddOns)
 	return err
+}
+
+// takeForParameters corrects the names with a dot, such as pg_stat_statements.max, for a type that has no add-ons.
+func takeForParameters(spec *types.ClusterCreateSpec) {
+	for prefix, values := range spec.AddOnValues {
+		for name, value := range values {
+			spec.Settings[prefix+"."+name] = value
+		}
+	}
+	spec.AddOnValues = nil
 }
 
 func isOfAddOn(setting string) bool {
@@ -182,11 +197,21 @@ func checkNames(k *types.ClusterKind, spec *types.ClusterCreateSpec) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(spec.Settings)) {
+		if k.Setting(name) == nil && len(k.Parameters) > 0 {
+			return unknownParameter(k, name)
+		}
 		if k.Setting(name) == nil {
 			return usagef("type %s has no setting %q; see \"pleiad kind show %[1]s\", or write ADD-ON.NAME=VALUE for an add-on", k.Type, name)
 		}
 	}
 	return nil
+}
+
+func unknownParameter(k *types.ClusterKind, name string) error {
+	if closest, found := input.Closest(name, convert.To[*model.ClusterKind](k).SettingNames()); found {
+		return usagef("type %s has no setting %q; did you mean %s?", k.Type, name, closest)
+	}
+	return usagef("type %s has no setting %q; \"pleiad kind show %[1]s\" lists the settings, and the parameters that you can set", k.Type, name)
 }
 
 func askForWorkers(p *prompter, k *types.ClusterKind, spec *types.ClusterCreateSpec) error {

@@ -55,7 +55,7 @@ Certificates, proxies, mirrors, passwords and DNS add to those of the deployment
 		return f.send(ctx, s, api, found)
 	})
 	flagGroup(c, ownFlags, func(set *pflag.FlagSet) {
-		set.StringArrayVar(&f.settings, "set", nil, "setting of the type as `NAME=VALUE`, or NAME= for its default; may be repeated")
+		set.StringArrayVar(&f.settings, "set", nil, "setting or parameter of the type as `NAME=VALUE`, or NAME= for its default; may be repeated")
 		set.IntVar(&f.spec.DataDiskGB, "data-disk-size", 0, "new size of the data disks in `GB`")
 		set.StringVarP(&f.spec.VMFlavor, "vm-flavor", "v", "", "`FLAVOR` of all nodes")
 		set.StringVarP(&f.masterFlavor, "master-vm-flavor", "m", "", "`FLAVOR` of the control plane nodes")

@@ -40,6 +40,18 @@ var settingColumns = []column[types.ClusterSetting]{
 	{"Description", func(s types.ClusterSetting) string { return s.Description }},
 }
 
+var parameterColumns = []column[types.ClusterParameter]{
+	{"Parameter", func(p types.ClusterParameter) string { return p.Name }},
+	{"Change", func(p types.ClusterParameter) string { return string(p.Change) }},
+	{"Default", func(p types.ClusterParameter) string { return p.Default }},
+	{"Values", func(p types.ClusterParameter) string {
+		if p.Setting != "" {
+			return "another name for " + p.Setting
+		}
+		return convert.To[model.ClusterParameter](p).Allowed()
+	}},
+}
+
 func nodeRoleNames(k types.ClusterKind, separator string) string {
 	return joined(k.Roles, separator, func(r types.NodeRole) string { return r.Name })
 }
@@ -128,7 +140,8 @@ func printKind(out *printer, k types.ClusterKind) error {
 		settings = slices.Insert(slices.Clone(settings), len(settings)-1, column[types.ClusterSetting]{"Per pool", perPool})
 	}
 	return cmp.Or(printSection(out, nodeRoleColumns, k.Roles), printSection(out, settings, k.Settings),
-		printSection(out, actionColumns, k.Actions), printSection(out, loginRoleColumns, k.LoginRoles))
+		printSection(out, actionColumns, k.Actions), printSection(out, loginRoleColumns, k.LoginRoles),
+		printSection(out, parameterColumns, k.Parameters))
 }
 
 // printSection prints a table after an empty line, unless it has no rows.

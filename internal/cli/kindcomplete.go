@@ -92,6 +92,12 @@ func settingWords(k *types.ClusterKind, word string) (words []cobra.Completion, 
 			}
 		}
 	}
+
+	for _, p := range k.Parameters {
+		if !hasValue && name != "" { // they would bury the settings
+			words = append(words, p.Name+"=")
+		}
+	}
 	return words, spaceAfter(hasValue)
 }
 

@@ -64,6 +64,22 @@ var Types = []Type{
 		Action:  "undo the change that the message names",
 	},
 	{
+		Name: "WritesPossible", Of: "[PostgreSQL cluster](../use/postgresql-admin.md#what-healthy-means)",
+		Meaning: "Commits wait for a standby, or the transaction ids are running out. It appears when that first happens, like the next three.",
+	},
+	{
+		Name: "StandbysAdvance", Of: "PostgreSQL cluster",
+		Meaning: "A node that follows the primary is more than two minutes behind.",
+	},
+	{
+		Name: "SlotsSafe", Of: "PostgreSQL cluster",
+		Meaning: "A subscriber's replication slot is lost, or a failover would lose it.",
+	},
+	{
+		Name: "MemoryLeft", Of: "[Valkey cluster](../use/valkey.md#full-memory)",
+		Meaning: "The keys take 90% of `maxMemory` or more, and none can be evicted. At the limit, writes fail.",
+	},
+	{
 		Name: "NodeResources", Of: "cluster",
 		Meaning: "A node is [under pressure](../use/repair.md#nodes-under-pressure) (`DiskPressure`, `MemoryPressure`, `PIDPressure`). It appears when that first happens.",
 	},

@@ -18,18 +18,19 @@ type ShippedKind struct {
 
 // ClusterKind describes a cluster type, so that clients need not know it by name.
 type ClusterKind struct {
-	Type         ClusterType      `json:"type" example:"NOMAD"`
-	Title        string           `json:"title" example:"Nomad"`
-	Description  string           `json:"description,omitempty"`
-	Roles        []NodeRole       `json:"roles" doc:"Roles of the nodes, starting with the control plane."`
-	Settings     []ClusterSetting `json:"settings,omitempty"`
-	PoolSettings []string         `json:"poolSettings,omitempty" doc:"Names of the settings for which a pool can have its own value."`
-	OwnSettings  []string         `json:"ownSettings,omitempty" doc:"Names of the settings that a copy of a cluster does not inherit."`
-	Options      []ClusterOption  `json:"options,omitempty" doc:"Options that a cluster of this type can have."`
-	Actions      []ClusterAction  `json:"actions,omitempty"`
-	LoginRoles   []LoginRole      `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
-	Features     []KindFeature    `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,restoreTests,serviceCidr,sharedService,workloads"`
-	Example      string           `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
+	Type         ClusterType        `json:"type" example:"NOMAD"`
+	Title        string             `json:"title" example:"Nomad"`
+	Description  string             `json:"description,omitempty"`
+	Roles        []NodeRole         `json:"roles" doc:"Roles of the nodes, starting with the control plane."`
+	Settings     []ClusterSetting   `json:"settings,omitempty"`
+	Parameters   []ClusterParameter `json:"parameters,omitempty" doc:"Parameters of the software that users can set like settings."`
+	PoolSettings []string           `json:"poolSettings,omitempty" doc:"Names of the settings for which a pool can have its own value."`
+	OwnSettings  []string           `json:"ownSettings,omitempty" doc:"Names of the settings that a copy of a cluster does not inherit."`
+	Options      []ClusterOption    `json:"options,omitempty" doc:"Options that a cluster of this type can have."`
+	Actions      []ClusterAction    `json:"actions,omitempty"`
+	LoginRoles   []LoginRole        `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
+	Features     []KindFeature      `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,restoreTests,serviceCidr,sharedService,workloads"`
+	Example      string             `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
 }
 
 // KindFeature is something that only some cluster types have.

@@ -3,6 +3,7 @@ package model
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,6 +16,8 @@ func (s ClusterSetting) Rule() input.Rule {
 	case "integer":
 		most := *cmp.Or(s.Maximum, new(int64(math.MaxInt32)))
 		return input.Rule{Type: input.TypeCount, Min: strconv.FormatInt(s.Minimum, 10), Max: strconv.FormatInt(most, 10)}
+	case typeParameter:
+		return input.Rule{Type: input.TypeText}
 	case "boolean":
 		return input.Rule{Type: input.TypeBool}
 	case "list":
@@ -33,9 +36,20 @@ func ClusterTypeOf(name string) ClusterType {
 	return ClusterType(strings.ReplaceAll(strings.ToUpper(strings.TrimSpace(name)), "-", "_"))
 }
 
-// RespellSettings returns values under the kind's own spelling of their names.
+// RespellSettings returns values under the kind's own spelling of their names. A setting takes the place of a
+// parameter that is another name for it.
 func (k ClusterKind) RespellSettings(values map[string]string) (map[string]string, error) {
-	return Respell("settings", values, k.Settings, func(s ClusterSetting) string { return s.Name })
+	isShadow := func(name string) bool { // it would make "MaxMemory" ambiguous
+		_, isGiven := values[name]
+		p := k.Parameter(name)
+		return p != nil && !isGiven && isSameValue(name, p.Setting)
+	}
+
+	values, err := Respell("settings", values, slices.DeleteFunc(k.SettingNames(), isShadow), func(name string) string { return name })
+	if err != nil {
+		return nil, err
+	}
+	return values, k.resolveAliases(values)
 }
 
 // RespellSpec gives the roles and the settings in a request the kind's own spelling.

@@ -11,7 +11,9 @@ listed() { [ ! -e "/etc/patroni/$1" ] || tr ',\r' ' \n' <"/etc/patroni/$1" | tr 
 
 # The owner of a database can create a trusted extension, but needs a grant to use a foreign data wrapper.
 cd /usr/share/postgresql/17/extension
-for name in pg_stat_statements vector $(listed extensions); do
+common='bloom dblink moddatetime pg_buffercache pg_prewarm pg_stat_statements pgrowlocks pgstattuple postgis postgres_fdw vector'
+rm postgis--unpackaged*.sql # it would adopt a user's functions
+for name in $common $(listed extensions); do
   [ -e "$name.control" ] || { echo "the image has no extension $name; add its package with --package" >&2 && exit 1; }
   printf '\ntrusted = true\n' >>"$name.control"
   for script in "$name"--*.sql; do
@@ -20,6 +22,18 @@ for name in pg_stat_statements vector $(listed extensions); do
   done
 done
 echo 'GRANT EXECUTE ON FUNCTION pg_stat_statements_reset(oid, oid, bigint, boolean) TO writer;' >>pg_stat_statements--1.10--1.11.sql
+
+# PostGIS' scripts run as the superuser, who must not call a user's function that has the name of another.
+guard="DO \$\$ BEGIN IF EXISTS (SELECT FROM pg_catalog.pg_proc WHERE proowner <> 10::pg_catalog.oid
+    AND pronamespace = pg_catalog.current_schema()::pg_catalog.regnamespace::pg_catalog.oid
+    AND (proname ~ '^_?(st_|postgis)'::pg_catalog.text OR proname IN (SELECT proname FROM pg_catalog.pg_proc WHERE pronamespace = 11::pg_catalog.oid)))
+  OR EXISTS (SELECT FROM pg_catalog.pg_operator WHERE oprowner <> 10::pg_catalog.oid
+    AND oprnamespace = pg_catalog.current_schema()::pg_catalog.regnamespace::pg_catalog.oid)
+THEN RAISE 'the schema has operators of its own, or functions with built-in names; choose another schema'; END IF; END \$\$;"
+for script in $(find . -name 'postgis--*.sql' -exec readlink -f {} + | sort -u); do
+  { echo "$guard" && cat "$script"; } >guarded && mv guarded "$script"
+  echo 'GRANT INSERT, UPDATE, DELETE ON spatial_ref_sys TO writer;' >>"$script"
+done
 
 for name in en_US en_GB en_AU en_CA de_DE es_ES fr_FR it_IT ja_JP ko_KR nl_NL pl_PL pt_BR ru_RU sv_SE tr_TR zh_CN $(listed locales); do
   localedef --inputfile "${name%.*}" --charmap UTF-8 "${name%.*}.UTF-8"

@@ -64,6 +64,26 @@ refusals:
   - setting: poolSize
     when: gt (add 5 .Settings.poolSize) .Settings.maxConnections
     message: the pool must leave 5 of its {{.Settings.maxConnections}} connections free
+  - setting: max_locks_per_transaction
+    when: >-
+      gt (div (mul (.Parameter "max_locks_per_transaction") (add .Settings.maxConnections (.Parameter "max_prepared_transactions"))) 2000)
+      (div .Node.MemoryMB 4)
+    message: the locks of all connections can have at most a quarter of its {{.Node.MemoryMB}} MB, in which 2,000 take one
+  - setting: maintenance_work_mem
+    when: gt (add (div (.Parameter "maintenance_work_mem") 1024) .Settings.sharedBuffersMb) .Node.MemoryMB
+    message: it has {{.Node.MemoryMB}} MB, and the cache takes {{.Settings.sharedBuffersMb}}
+  - setting: max_wal_size
+    when: gt (.Parameter "max_wal_size") (div .Node.DiskMB 4)
+    message: &logFillsDisk the write-ahead log can have at most a quarter of its data disk, which is {{div .Node.DiskMB 4}} MB
+  - {setting: min_wal_size, when: 'gt (.Parameter "min_wal_size") (div .Node.DiskMB 4)', message: *logFillsDisk}
+  - setting: max_slot_wal_keep_size
+    when: gt (.Parameter "max_slot_wal_keep_size") (div .Node.DiskMB 2)
+    message: slots can keep at most half of its data disk, which is {{div .Node.DiskMB 2}} MB
+
+conditions: # see review.sh
+  - {type: WritesPossible, sound: the primary takes writes}
+  - {type: StandbysAdvance, sound: the standbys keep up with the primary}
+  - {type: SlotsSafe, sound: all replication slots would survive a failover}
 
 actions:
   - name: switchover
@@ -84,6 +104,7 @@ defaults:
     /etc/patroni/replicator: {text: '{{.Secret "replicator"}}'}
     /etc/patroni/room-mb: {text: '{{div (mul 7 .Node.DiskMB) 10}}'} # up to which old files may stay; df can show the host's pool
     /etc/patroni/shared.json: templates/shared.json
+    /etc/patroni/parameters.json: {text: "{{json .Parameters}}"}
     /etc/patroni/logins.json: {text: "{{with .Logins}}{{json .}}{{else}}[]{{end}}", owner: postgres}
   ready: {run: scripts/ready.sh, timeout: 3600} # a new node copies the whole database
   reload: scripts/reload.sh
@@ -111,7 +132,7 @@ defaults:
       degraded: true
     crowded:
       cause: all its connections are in use
-      advice: close idle connections, use the pool on port 6432, or run 'pleiad cluster update NAME --set maxConnections=NUMBER'
+      advice: connect with 'psql -U pleiad_rescue' and end idle sessions with pg_terminate_backend, or run 'pleiad cluster update NAME --set maxConnections=NUMBER'
       degraded: true
     full:
       cause: its data disk is full, so it only serves reads
@@ -133,9 +154,10 @@ roles:
       /etc/etcd/etcd.env: templates/etcd.env
     services: [etcd.service, patroni.service, pgbouncer.service, haproxy.service]
     found: # Patroni then elects the server that creates the database
-      run: sed 's/,$//' >/etc/etcd/members.env
+      run: scripts/found.sh
       stdin: "ETCD_INITIAL_CLUSTER={{range .Nodes.server}}{{.Name}}=https://{{.Address}}:2380,{{end}}\n"
     join: {run: scripts/join.sh, timeout: 300}
+    review: scripts/review.sh
     missing: scripts/missing.sh
     putBack: scripts/put-back.sh
     complete: scripts/complete.sh

@@ -2,7 +2,8 @@ version: v17.0.0
 versionFrom: postgresql-17
 suite: trixie
 packages:
-  [postgresql-17, postgresql-17-pgvector, locales, patroni, python3-etcd, etcd-server, etcd-client, pgbouncer, haproxy, prometheus-postgres-exporter, zstd]
+  [postgresql-17, postgresql-17-pgvector, postgresql-17-postgis-3, locales, patroni, python3-etcd, etcd-server, etcd-client, pgbouncer, haproxy,
+    prometheus-postgres-exporter, zstd]
 sources:
   - name: extensions
     optional: true

@@ -38,6 +38,12 @@ refusals:
   - setting: maxMemory
     when: gt (mul 10 (megabytes .Settings.maxMemory)) (mul 9 .Node.MemoryMB)
     message: the keys can have at most {{div (mul 9 .Node.MemoryMB) 10}} of its {{.Node.MemoryMB}} MB
+  - setting: repl-backlog-size
+    when: gt (add (div (.Parameter "repl-backlog-size") 1048576) (megabytes .Settings.maxMemory)) .Node.MemoryMB
+    message: it has {{.Node.MemoryMB}} MB, and the keys can take {{.Settings.maxMemory}}
+
+conditions: # see review.sh
+  - {type: MemoryLeft, sound: there is memory for further keys}
 
 actions:
   - name: switchover
@@ -54,6 +60,7 @@ defaults:
     /etc/valkey/password: {text: '{{.Secret "admin"}}', owner: valkey}
     /etc/valkey/users.acl: {template: templates/users.acl, owner: valkey}
     /etc/valkey/exporter.env: {text: 'REDIS_PASSWORD={{.Secret "observer"}}'}
+    /etc/valkey/parameters: templates/parameters
     /var/lib/valkey/valkey.conf: {template: templates/valkey.conf, owner: valkey, once: true}
   services: [valkey.service]
   join: scripts/join.sh
@@ -88,6 +95,7 @@ roles:
     beforeTest: scripts/before-test.sh
     testRestore: {run: scripts/test-restore.sh, timeout: 43200}
     check: scripts/check-server.sh
+    review: scripts/review.sh
     space: scripts/space.sh
     symptoms:
       loading: {cause: it is loading its data, working: true}

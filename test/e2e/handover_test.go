@@ -16,6 +16,7 @@ func TestHandovers(t *testing.T) {
 		"restores":  {{"undo", undoUnderWriter}, {"undo without a schedule", undoWithoutSchedule}, {"latest", copyLatest}},
 		"primaries": {{"hanging upload", switchDuringUpload}, {"stuck summarizer", promoteWithStuckSummarizer}, {"lossy failover", loseSavedCommit}},
 		"slots":     {{"new standby", switchToAsynchronous}, {"stopped subscriber", switchWithoutSubscriber}},
+		"successor": {{"lost primary", losePrimary}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -174,4 +175,18 @@ func switchToAsynchronous(t *testing.T, d database) {
 	}
 	d.expect(t, "writable|f", `sql -c "SELECT 'writable', pg_is_in_recovery()"`)
 	d.on(t, heir, "sed -i 1d"+reload)
+}
+
+// losePrimary gives the disk of a restored database's primary to a successor, which rewinds it. The change log must continue.
+func losePrimary(t *testing.T, d database) {
+	d.b.run(t, 15*time.Minute, "cluster", "backup", "restore", d.backUp(t).ID, "--skip-last-backup")
+	d.on(t, d.standbys(t)[0], `file=/data/postgresql/pleiad.lineage; lineage=$(cat $file)
+: >$file; has-current-data && status=0 || status=$?; echo $lineage >$file; exit $status`) // as during pg_rewind
+
+	before := d.backUp(t)
+	d.loseVoter(t)
+	d.awaitSaved(t)
+	if after := d.backUp(t); after.LogID != before.LogID {
+		t.Errorf("got the change log %s, want %s", after.LogID, before.LogID)
+	}
 }

@@ -3,6 +3,8 @@ package e2e
 import (
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -21,7 +23,8 @@ func TestLargeDatabase(t *testing.T) {
 	}
 	d := database{newKindTrial(t, databaseBox(t), "../../kinds/postgresql")}
 	d.shape, d.options = map[string]int{"server": 1, "replica": 0}, []string{"--data-disk-size", fmt.Sprint(3 * *databaseGB)}
-	rows := *databaseGB << 17 // one for each page
+	check(t, os.Remove(filepath.Join(d.client.root, "test", "prove.sh"))) // it expects read replicas
+	rows := *databaseGB << 17                                             // one for each page
 
 	slowly := func(what string, step func(*testing.T)) kindStage {
 		return kindStage{what, func(t *testing.T) {

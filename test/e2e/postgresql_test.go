@@ -109,7 +109,7 @@ func crowdPostgreSQL(t *testing.T, d database) {
 		_, _ = d.try(t, `for _ in $(seq 100); do /usr/lib/postgresql/17/bin/psql -c 'SELECT pg_sleep(400)' & sleep 0.1; done; wait`)
 	})
 	d.awaitSymptom(t, "all its connections are in use")
-	d.on(t, d.holder(t), psqlAsRoot+`-c "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'writer'"`)
+	d.expect(t, "ended", `sql -U pleiad_rescue -c "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'writer'" && echo ended`)
 }
 
 // backUpBusyPostgreSQL writes more log during a backup than the server keeps. A limit on the backup's

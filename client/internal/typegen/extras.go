@@ -19,6 +19,7 @@ var extras = []string{
 	"ClusterBackup.FileName",
 	"ClusterDeleteOptions.Query",
 	"ClusterKind.Has", "ClusterKind.Role", "ClusterKind.RoleIn", "ClusterKind.Setting", "ClusterKind.firstRole",
+	"ClusterKind.Parameter", "ClusterParameter.AsSetting", "typeParameter",
 	"ClusterTypeOf",
 	"Code.Status",
 	"ConditionOf",

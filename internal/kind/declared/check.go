@@ -125,6 +125,9 @@ func (l *loader) checkSettings() {
 func (l *loader) checkConditions() {
 	for i, c := range l.kind.spec.Conditions {
 		l.checkFormat(fmt.Sprint("conditions.", i, ".type"), c.Type, wordFormat)
+		if c.Sound != "" && len(c.Cases) > 0 {
+			l.errorf(fmt.Sprint("conditions.", i), "the script review decides a condition with sound; remove the cases")
+		}
 		for j, one := range c.Cases {
 			path := fmt.Sprint("conditions.", i, ".cases.", j)
 			require(l, path+".status", one.Status, "True")

@@ -21,7 +21,7 @@ func checkOperation(l *loader) {
 	}
 	for i, r := range s.Refusals {
 		path := fmt.Sprint("refusals.", i)
-		if (model.ClusterKind{Settings: s.Settings}).Setting(r.Setting) == nil {
+		if s.settable().Setting(r.Setting) == nil {
 			l.errorf(path+".setting", "must name a setting (was %q)", model.Clip(r.Setting))
 		}
 		if r.When == "" || r.Message == "" {

@@ -154,7 +154,7 @@ func (c *cluster) scopeOf(n *node) scope {
 	s := c.shared(r.kind)
 	s.Node = c.facts(n)
 	if kept := c.rollout.kept[n]; kept != nil {
-		s.Settings = r.kind.spec.settingsOf(kept)
+		s.use(kept)
 	}
 	if g != c.Control {
 		s.Leader = c.leaderOf(g)

@@ -25,8 +25,9 @@ type Kind struct {
 	scripts []*script
 	uses    []use
 	// templates has the parsed templates by their text, or by the name of their file.
-	templates map[string]*template.Template
-	variables map[string]variable
+	templates  map[string]*template.Template
+	variables  map[string]variable
+	changeable []model.ClusterSetting
 	// lifetime is that of users' credentials.
 	lifetime time.Duration
 	// library has the kinds of other images. If it is nil, all nodes follow this kind.
@@ -49,7 +50,7 @@ func (k *Kind) Type() model.ClusterType { return k.spec.Type }
 func (k *Kind) Describe() model.ClusterKind {
 	s := &k.spec
 	d := model.ClusterKind{Type: s.Type, Title: s.Title, Description: s.Description, Settings: s.Settings, Example: s.Access.Example}
-	d.LoginRoles = s.Access.LoginRoles
+	d.LoginRoles, d.Parameters = s.Access.LoginRoles, s.parameters
 	for _, a := range s.Actions {
 		d.Actions = append(d.Actions, model.ClusterAction{
 			Name: a.Name, Description: a.Description, Roles: a.Roles, Duty: a.Duty, NeedsNode: a.NeedsNode, Destroys: a.Destroys,

@@ -44,6 +44,8 @@ func load(definition map[string]string, from origin) (*Kind, error) {
 	k.variables = listVariables(&k.spec)
 	l := &loader{files: definition, origin: from, kind: k, root: template.New("").Funcs(functions).Option("missingkey=error")}
 	from.apply(l)
+	loadParameters(l)
+	k.changeable = k.spec.changeable()
 	l.parseTemplates()
 	l.checkKind()
 	l.checkParts("defaults", &k.spec.Defaults)

@@ -72,8 +72,8 @@ func (o rollout) changesOf(n *node) (changes []model.ClusterSetting) {
 	if record == nil {
 		return nil
 	}
-	for _, s := range o.c.roleOf(n).kind.spec.Settings {
-		if s.Changeable() && nodestate.Variable(record, recordPrefix+s.Name) != cmp.Or(o.c.View.Cluster.Settings[s.Name], s.Default) {
+	for _, s := range o.c.roleOf(n).kind.changeable {
+		if nodestate.Variable(record, recordPrefix+s.Name) != cmp.Or(o.c.View.Cluster.Settings[s.Name], s.Default) {
 			changes = append(changes, s)
 		}
 	}
@@ -102,7 +102,7 @@ func (o rollout) isTooSmall(n *node) bool {
 func (o rollout) fits(n *node, values map[string]string) bool {
 	spec := *o.c.View.Cluster
 	spec.Settings = values
-	return operator{o.c.kind}.fit(&spec, o.c.kind.spec.Settings, o.c.facts(n), n.Node.VM.Flavor) == nil
+	return operator{o.c.kind}.fit(&spec, o.c.kind.spec.settable().SettingsIn(values), o.c.facts(n), n.Node.VM.Flavor) == nil
 }
 
 // steps returns the step that records a node's values and applies new ones, and the step that then
@@ -110,7 +110,7 @@ func (o rollout) fits(n *node, values map[string]string) bool {
 func (o rollout) steps(n *node, in scope) (apply, confirm []plan.Step) {
 	r, values := o.c.roleOf(n), o.kept[n]
 	takesNew := values == nil && len(o.changesOf(n)) > 0
-	if n.ToldTo(stepSettings) && !takesNew || !slices.ContainsFunc(r.kind.spec.Settings, model.ClusterSetting.Changeable) {
+	if n.ToldTo(stepSettings) && !takesNew || len(r.kind.changeable) == 0 {
 		return told(n, stepSettings), told(n, stepConfirm)
 	}
 	if values == nil {
@@ -121,7 +121,7 @@ func (o rollout) steps(n *node, in scope) (apply, confirm []plan.Step) {
 	if started {
 		step = n.Clock.Timed(applyStep(r, in, o.needsRestart(n)), 0)
 	}
-	for _, s := range r.kind.spec.Settings {
+	for _, s := range r.kind.spec.settable().SettingsIn(values) {
 		if s.Changeable() {
 			step = nodestate.WithVariable(step, recordPrefix+s.Name, cmp.Or(values[s.Name], s.Default))
 		}

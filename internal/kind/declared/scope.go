@@ -18,6 +18,7 @@ import (
 type scope struct {
 	Cluster               clusterFacts
 	Settings              map[string]any
+	Parameters            map[string]string
 	Node, Subject, Leader nodeFacts
 	Nodes, Members        map[string]nodesFacts
 	Roster                nodesFacts
@@ -119,7 +120,7 @@ func (k *Kind) newScope(v *kind.View, failure *error) scope {
 	if v.Subnet != nil {
 		s.Cluster.Subnet, s.Cluster.DNS = v.Subnet.CIDR, v.Subnet.DNS
 	}
-	s.Settings = k.spec.settingsOf(c.Settings)
+	s.use(c.Settings)
 	for _, l := range c.Logins {
 		if password := v.Passwords[l.User]; password != "" { // it may have been deleted since the cluster was read
 			s.logins = append(s.logins, loginFacts{l.User, l.Role, password})

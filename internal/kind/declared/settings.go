@@ -51,6 +51,8 @@ func (d *spec) defaultSettings(c *model.Cluster) {
 	for _, s := range d.Settings {
 		values[s.Name] = cmp.Or(values[s.Name], s.Default)
 	}
+	maps.DeleteFunc(values, func(name, value string) bool { return value == "" && d.settable().Parameter(name) != nil })
+
 	if len(values) > 0 {
 		c.Settings = values
 	}
@@ -64,11 +66,19 @@ func (d *spec) validateSettings(c *model.Cluster) error {
 		}
 		names = append(names, s.Name)
 	}
+	for _, p := range d.parameters {
+		if text := c.Settings[p.Name]; text != "" {
+			if _, err := p.Read(text); err != nil {
+				return model.Errorf(model.CodeInvalidEntity, "settings.%s %v", p.Name, err).With("setting", p.Name)
+			}
+		}
+	}
+
 	if c.State != model.ClusterCreating { // a later image may drop a setting
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Settings)) {
-		if !slices.Contains(names, name) {
+		if d.settable().Setting(name) == nil {
 			return model.Errorf(model.CodeInvalidEntity, "clusters of type %s have no setting %q (they have: %s)", d.Type, model.Clip(name), cmp.Or(strings.Join(names, ", "), "none")).
 				WithAction("see 'pleiad kind show %s'", d.Type)
 		}

@@ -27,6 +27,9 @@ type spec struct {
 	Backups     kind.BackupMethod      `yaml:"backups"`
 	Versions    versionsSpec           `yaml:"versions"`
 	Words       words                  `yaml:"words"`
+
+	// parameters are those of ParametersFile.
+	parameters []model.ClusterParameter
 }
 
 func init() { yamlfile.Register[spec](specFile) }
@@ -60,7 +63,9 @@ type overlaySpec struct {
 type conditionSpec struct {
 	Type    string `yaml:"type"`
 	Waiting string `yaml:"waiting" input:"text ..1024"`
-	Cases   []struct {
+	// Sound makes the script review decide the condition. It is the message while that has no finding.
+	Sound string `yaml:"sound" input:"text ..1024"`
+	Cases []struct {
 		When    string `yaml:"when" input:"text"`
 		Status  string `yaml:"status" input:"keyword True|False"`
 		Reason  string `yaml:"reason"`

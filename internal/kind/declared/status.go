@@ -45,7 +45,9 @@ func (c reporter) conditions() (all []model.Condition) {
 		all = append(all, c.serviceCondition())
 	}
 	for _, spec := range c.kind.spec.Conditions {
-		all = append(all, c.declaredCondition(spec))
+		if spec.Sound == "" {
+			all = append(all, c.declaredCondition(spec))
+		}
 	}
 	return slices.Concat(all, essentialsConditions(c.cluster), pressureConditions(c.cluster), reviewConditions(c.cluster))
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
 . scripts/common.sh
-connections=$PLEIAD_SETTING_MAX_CONNECTIONS cache=${PLEIAD_SETTING_SHARED_BUFFERS_MB}MB
+. scripts/parameters.sh
 written() { grep -qxF "$1 = '$2'" /data/postgresql/postgresql.conf; }
 has_tried() { state | grep -E 'serving|running|stale|creating replica' || recent_log | grep -o 'postmaster is not running'; }
 fail() {
@@ -8,7 +8,7 @@ fail() {
   exit 1
 }
 
-# A standby cannot allow fewer connections than its primary, so after a decrease it must restart once more.
+# A standby cannot allow fewer connections, locks or workers than its primary, so after a decrease it must restart once more.
 standbys_settled() {
   standbys=$(patroni /cluster | jq -ec '[.members[] | select(.role != "leader")]') || return
   address=$(echo "$standbys" | jq -r 'first(.[] | select(.pending_restart) | .host)')
@@ -18,6 +18,7 @@ standbys_settled() {
   return 1
 }
 
+check_parameters
 as_postgres /usr/local/sbin/share-configuration
 if ! accepts_clients; then # the last values may keep it from starting
   systemctl restart patroni.service
@@ -27,10 +28,12 @@ if ! accepts_clients; then # the last values may keep it from starting
 fi
 
 systemctl reload patroni.service
-await written work_mem "${PLEIAD_SETTING_WORK_MEM_MB}MB"
+await written pleiad.configuration "$(sed -n 's/^ *pleiad.configuration: //p' /etc/patroni/patroni.yml)"
 [ "$1" = restart ] || exit 0
-await written max_connections "$connections"
-await written shared_buffers "$cache"
-current=$(sql "SELECT current_setting('max_connections') = '$connections' AND pg_size_bytes(current_setting('shared_buffers')) = pg_size_bytes('$cache')")
+
+for name in max_connections max_locks_per_transaction max_prepared_transactions max_worker_processes track_commit_timestamp; do
+  await written $name "$(jq -r ".postgresql.parameters.$name" /etc/patroni/shared.json)"
+done
+current=$(sql 'SELECT count(error) = 0 FROM pg_file_settings') # all values are valid, so an error is one that needs a restart
 [ "$current" = t ] || patroni /restart --max-time 500 --data '{}' || fail
 [ "$(sql 'SELECT pg_is_in_recovery()')" = t ] || await standbys_settled

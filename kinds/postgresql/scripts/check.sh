@@ -19,7 +19,8 @@ damaged() {
 # Patroni keeps its connection, so only a new one shows what a client gets.
 try_connection() {
   answer=$(sql "SELECT CASE WHEN pg_is_in_recovery() AND pg_is_wal_replay_paused() THEN 'paused'
-    WHEN count(*) > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int THEN 'crowded'
+    WHEN count(*) > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+      - current_setting('reserved_connections')::int THEN 'crowded'
     WHEN EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'WalSummarizerError') THEN 'summarizer' ELSE 'fine' END
     FROM pg_stat_activity WHERE backend_type = 'client backend'" 2>&1) || true
   case $answer in

@@ -5,6 +5,7 @@
 query() { as_postgres "$bin/psql" --host "$work" --no-psqlrc --quiet --no-align --tuples-only --command "$1"; }
 stop_replay() { as_postgres "$bin/pg_ctl" stop --silent --pgdata "$new" --timeout 3600 --mode "$1"; }
 control() { "$bin/pg_controldata" "$new" | sed -n "s/^$1: *//p"; }
+shared() { jq -r ".postgresql.parameters.$1" /etc/patroni/shared.json; }
 fetched() { sed -nE 's/.*restored log file "([0-9A-F]{24})".*/\1/p' "$work/log"; }
 
 fail_replay() {
@@ -14,12 +15,16 @@ fail_replay() {
 }
 
 # replay [SETTING...] starts the server, and waits until it takes writes. It gets the cluster's number
-# of connections, because Patroni never starts with fewer than the last run had.
+# of connections, because Patroni never starts with fewer than the last run had. The data
+# can have prepared transactions that the cluster no longer allows.
 replay() {
+  prepared=$({ control 'max_prepared_xacts setting' && shared max_prepared_transactions; } | sort -n | tail -n 1)
   echo 'local all postgres peer' | as_postgres tee "$work/hba" >/dev/null
   as_postgres touch "$new/recovery.signal"
   as_postgres "$bin/postgres" -D "$new" --config_file=/dev/null --hba_file="$work/hba" --listen_addresses= --unix_socket_directories="$work" \
     --max_connections="$PLEIAD_SETTING_MAX_CONNECTIONS" --max_replication_slots=64 --wal_level=logical --min_wal_size=32MB --max_wal_size=64MB \
+    --max_prepared_transactions="$prepared" --max_locks_per_transaction="$(shared max_locks_per_transaction)" \
+    --track_commit_timestamp="$(shared track_commit_timestamp)" \
     --dynamic_shared_memory_type=sysv --hot_standby=off --autovacuum=off --max_logical_replication_workers=0 --restart_after_crash=off \
     --recovery_target_action=promote --restore_command=false "$@" >"$work/log" 2>&1 &
   until grep -qs ^ready "$new/postmaster.pid"; do

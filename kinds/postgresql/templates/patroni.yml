@@ -51,13 +51,14 @@ postgresql:
     unix_socket_directories: /run/postgresql
     shared_buffers: {{.Settings.sharedBuffersMb}}MB
     work_mem: {{.Settings.workMemMb}}MB
-    shared_preload_libraries: pg_stat_statements
+    reserved_connections: 2 # see grants.sql
+    shared_preload_libraries: pg_stat_statements{{with index .Parameters "shared_preload_libraries"}},{{.}}{{end}}
     pg_stat_statements.track_utility: "off" # those statements can have passwords
     sync_replication_slots: {{eq .Node.Role "server"}}
-    min_wal_size: {{min 80 (div .Node.DiskMB 32)}}MB
-    max_wal_size: {{min 1024 (div .Node.DiskMB 12)}}MB
+    min_wal_size: {{or (.Parameter "min_wal_size") (min 80 (div .Node.DiskMB 32))}}MB
+    max_wal_size: {{or (.Parameter "max_wal_size") (min 1024 (div .Node.DiskMB 12))}}MB
     {{- $kept := min 2048 (div .Node.DiskMB 4)}}
-    max_slot_wal_keep_size: {{$kept}}MB # a lost node must not fill the primary's disk
+    max_slot_wal_keep_size: {{or (.Parameter "max_slot_wal_keep_size") $kept}}MB # a lost node must not fill the primary's disk
     {{- if eq .Node.Role "server"}}
     archive_mode: always
     archive_command: /usr/local/sbin/archive-log %p {{div $kept 16}}
@@ -69,6 +70,12 @@ postgresql:
     ssl_cert_file: /etc/patroni/tls/cert.pem
     ssl_key_file: /etc/patroni/tls/key.pem
     ssl_ca_file: /etc/patroni/users-ca.pem
+    {{- /* Patroni ignores those here that it takes from shared.json. */}}
+    {{- range $name, $value := .Parameters}}
+    {{- if not (eq $name "shared_preload_libraries" "min_wal_size" "max_wal_size" "max_slot_wal_keep_size")}}
+    {{$name}}: {{json $value}}
+    {{- end}}{{end}}
+    pleiad.configuration: v{{slice (hex (sha256 (print (json .Settings) (json .Parameters)))) 0 16}}
   pg_hba:
     - local all postgres peer
     - local replication replicator scram-sha-256

@@ -27,13 +27,11 @@ function settingText({ type }: Setting, value = ""): string {
 export function SettingFacts({ kind, values }: { kind?: Kind; values?: Record<string, string> }) {
   const shown = kind?.settings?.filter(({ name }) => !has("advancedSettings", kind) || values?.[name]);
   if (!shown?.length) return null;
-  return (
-    <Facts
-      title={t.settings.title}
-      facts={shown.map((setting) => [
-        spellOut(setting.name),
-        settingText(setting, values?.[setting.name] || setting.default),
-      ])}
-    />
-  );
+
+  const settings = shown.map((setting): [string, string] => [
+    spellOut(setting.name),
+    settingText(setting, values?.[setting.name] || setting.default),
+  ]);
+  const parameters = Object.entries(values ?? {}).filter(([name]) => kind?.parameters?.some((p) => p.name === name));
+  return <Facts title={t.settings.title} facts={[...settings, ...parameters]} />;
 }

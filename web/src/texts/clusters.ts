@@ -70,6 +70,10 @@ export const clusterTexts = {
   update: {
     action: "Change",
     advanced: "Advanced settings",
+    parameters: "Parameters",
+    parametersHint: "One NAME = VALUE on each line, under the names of the software's own manual.",
+    parameterList: "All parameters",
+    parameterColumns: { name: "Name", values: "Values", preset: "Default", change: "Change" },
     title: (name: string) => `Change ${name}`,
     help: "Changes reach one node at a time, and the primary last. If a node does not come up, Pleiad undoes them.",
     restarts: (description: string) => `${description.replace(/\.$/, "")}. A change restarts each node.`,

@@ -12,7 +12,7 @@ import (
 // checkFit checks the values that a user has chosen. It skips defaults, so that a request without
 // settings stays valid when a later image has more rules.
 func checkFit(r *Request) error {
-	chosen := slices.DeleteFunc(slices.Clone(kind.Describe(r.kind).Settings), func(s model.ClusterSetting) bool {
+	chosen := slices.DeleteFunc(kind.Describe(r.kind).SettingsIn(r.cluster.Settings), func(s model.ClusterSetting) bool {
 		return r.cluster.Settings[s.Name] == s.Default
 	})
 	return checkSettings(r, chosen)
@@ -65,7 +65,7 @@ func (c *Planner) CheckUpdate(ctx context.Context, p *model.Project, cl *model.C
 	if err != nil {
 		return err
 	}
-	if err := checkSettings(all, kind.Describe(all.kind).Settings); err != nil {
+	if err := checkSettings(all, kind.Describe(all.kind).SettingsIn(cl.Settings)); err != nil {
 		return err
 	}
 	for _, name := range cl.GroupNames() {

@@ -168,7 +168,7 @@ func unlessZero(n int) *int {
 // chooseSettings sets the values that the spec or else the backup has. The kind validates them.
 func chooseSettings(cl *model.Cluster, k model.ClusterKind, spec model.ClusterCreateSpec, backup *model.ClusterBackup) error {
 	switch {
-	case len(spec.Settings) > 0 && len(k.Settings) == 0:
+	case len(spec.Settings) > 0 && len(k.SettingNames()) == 0:
 		return model.Errorf(model.CodeUnsupported, "settings: clusters of type %s have none", k.Type).WithAction("omit them")
 	case spec.DataDiskGB != 0 && !k.HasDataDisks():
 		return model.Errorf(model.CodeUnsupported, "dataDiskGb: clusters of type %s have no data disks", k.Type).
@@ -179,7 +179,7 @@ func chooseSettings(cl *model.Cluster, k model.ClusterKind, spec model.ClusterCr
 	if err := chooseOptions(cl, k, spec); err != nil {
 		return err
 	}
-	if len(k.Settings) > 0 {
+	if len(k.SettingNames()) > 0 {
 		cl.Settings = map[string]string{}
 		maps.Copy(cl.Settings, backup.Settings)
 		maps.DeleteFunc(cl.Settings, func(name, _ string) bool { return k.Setting(name) == nil }) // a later image may have dropped it

@@ -57,11 +57,17 @@ func (c *change) setSettings(values map[string]string) error {
 		if value == was {
 			continue
 		}
+		if !s.Changeable() && c.kind.Parameter(name) != nil {
+			return model.Errorf(model.CodeInvalidEntity, "settings.%s can only be set for a new cluster", name).With("setting", name).
+				WithAction("create one with 'pleiad cluster create --from-backup %s --set %s=VALUE'", c.before.Name, name)
+		}
 		if !s.Changeable() {
 			return model.Errorf(model.CodeInvalidEntity, "settings.%s is fixed in the image of cluster %s", name, c.before.Name).With("setting", name).
 				WithAction("if 'pleiad kind show %s' says that it can change, upgrade the cluster first; otherwise create a new cluster", c.kind.Type)
 		}
-		if c.after.Settings[name] = value; value == s.Default && c.kind.Has(model.FeatureAdvancedSettings) {
+
+		c.after.Settings[name] = value
+		if storesNoDefault := c.kind.Has(model.FeatureAdvancedSettings) || c.kind.Parameter(name) != nil; value == s.Default && storesNoDefault {
 			delete(c.after.Settings, name)
 		}
 		c.note(name, was, value)
@@ -77,16 +83,15 @@ func (c *change) note(what, was, value string) {
 }
 
 func (c *change) unknownSetting(name string) error {
-	var names []string
-	for _, s := range c.kind.Settings {
-		names = append(names, s.Name)
-	}
+	names := c.kind.SettingNames()
 	err := model.Errorf(model.CodeInvalidEntity, "cluster %s has no setting %q", c.before.Name, model.Clip(name))
 	switch closest, found := input.Closest(name, names); {
 	case found:
 		return err.WithAction("did you mean %s?", closest)
 	case strings.Contains(name, ".") && c.kind.Has(model.FeatureAddOns):
 		return err.WithAction("for the values of add-ons, see 'pleiad cluster add-on --help'")
+	case len(c.kind.Parameters) > 0:
+		return err.WithAction("'pleiad kind show %s' lists the settings, and the parameters that you can set", c.kind.Type)
 	case len(names) > 0:
 		return err.WithAction("choose among %s", strings.Join(names, ", "))
 	}

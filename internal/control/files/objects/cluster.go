@@ -133,7 +133,7 @@ func alignCluster(v View, cl *model.Cluster, want, have *manifest.Cluster) error
 	}
 	have.DiskSizeGB, have.AntiAffinity, have.Flavor = cl.NodeDiskGB(), cmp.Or(cl.AntiAffinity, "preferred"), want.Flavor
 	have.Settings = map[string]string{} // a cluster need not store a default
-	for _, s := range k.Settings {
+	for _, s := range k.SettingsIn(cl.Settings) {
 		have.Settings[s.Name] = cmp.Or(cl.Settings[s.Name], s.Default)
 	}
 	for _, g := range groupsIn(cl, k) {

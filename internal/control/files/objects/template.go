@@ -103,10 +103,7 @@ func respellSettings(t *manifest.Template, k model.ClusterKind) (err error) {
 	if t.Settings, err = k.RespellSettings(t.Settings); err != nil {
 		return err
 	}
-	var known []string
-	for _, s := range k.Settings {
-		known = append(known, s.Name)
-	}
+	known := k.SettingNames()
 	for _, name := range slices.Sorted(maps.Keys(t.Settings)) {
 		switch s := k.Setting(name); {
 		case s != nil:

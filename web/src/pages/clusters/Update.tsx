@@ -10,6 +10,7 @@ import { Notice } from "../../ui/Notice";
 import { groupsOf, type Group } from "./groups";
 import { SettingField, SettingsBox } from "./kindFields";
 import { changedOptions, OptionFields } from "./options";
+import { ParameterField } from "./parameters";
 
 const text = t.update;
 
@@ -21,6 +22,7 @@ const withEffect = (setting: Setting): Setting =>
 /** UpdateCluster sends only the fields that the user has touched, so that it undoes nobody else's change. */
 export function UpdateCluster({ cluster }: { cluster: Cluster }) {
   const [settings, setSettings] = useState<Record<string, string>>({});
+  const [parameters, setParameters] = useState<Record<string, string>>({});
   const [flavors, setFlavors] = useState<Record<string, string>>({});
   const kind = kindOf(cluster);
   const groups = groupsOf(cluster).sort((a, b) => Number(Boolean(a.pool)) - Number(Boolean(b.pool)));
@@ -31,7 +33,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
     cluster.dataDiskGb ?? Math.max(0, ...(kind?.roles ?? []).map((role) => role.dataDiskGb ?? 0));
 
   function change(api: Api, values: Values) {
-    const body: Schema["ClusterUpdateSpec"] = { settings, flavors, ...changedOptions(cluster, values) };
+    const body: Schema["ClusterUpdateSpec"] = { settings: { ...settings, ...parameters }, flavors, ...changedOptions(cluster, values) };
     const size = Number(values("size"));
     if (size > diskSize) body.dataDiskGb = size;
     return api.PATCH("/v1/clusters/{id}", { ...on(cluster), body });
@@ -80,6 +82,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
           />
         ))}
       </SettingsBox>
+      <ParameterField kind={kind} values={cluster.settings} onChanges={setParameters} />
       <OptionFields cluster={cluster} />
     </ChangeDialog>
   );

@@ -14,6 +14,7 @@ import { final } from "../../ui/Final";
 import { Checkbox, Checkboxes, Input, Segments, Select, type Option } from "../../ui/Form";
 import { ManualLink } from "../../ui/Manual";
 import { countOf, withCount, withType, type FieldsProps } from "./spec";
+import { isSetting, ParameterField } from "./parameters";
 
 const text = t.createCluster;
 
@@ -96,7 +97,9 @@ const withoutField = ({ message }: Problem) => sentence(message.replace(/^settin
 export function SettingFields({ kind, spec, change, problem }: FieldsProps & { problem?: Problem }) {
   const inherited = backups.get(spec.backupId)?.settings;
   const refused = settingIn(problem, kind);
+  const settings = Object.entries(spec.settings ?? {}).filter(([name]) => isSetting(kind, name));
   return (
+    <>
     <SettingsBox key={kind.type} kind={kind} open={Boolean(refused ?? spec.settings ?? inherited)}>
       {kind.settings?.map((setting) => (
         <SettingField
@@ -108,6 +111,13 @@ export function SettingFields({ kind, spec, change, problem }: FieldsProps & { p
         />
       ))}
     </SettingsBox>
+    <ParameterField
+      key={`${kind.type} ${spec.backupId ?? ""}`}
+      kind={kind}
+      values={inherited}
+      onChanges={(changes) => change({ settings: { ...Object.fromEntries(settings), ...changes } })}
+    />
+    </>
   );
 }
 

@@ -44,3 +44,19 @@ SELECT to_regclass('pleiad.mark') IS NULL AS missing \gset
   GRANT UPDATE ON pleiad.mark TO replicator;
   GRANT EXECUTE ON FUNCTION pg_create_restore_point TO replicator;
 \endif
+
+-- review.sh reads the state of sessions and standbys. When clients have taken all other connections, users can still end theirs.
+GRANT pg_read_all_stats TO replicator;
+GRANT pg_use_reserved_connections TO pleiad_rescue, pleiad_pooler;
+
+GRANT SET ON PARAMETER deadlock_timeout, log_duration, log_lock_waits, log_min_duration_statement, log_statement, log_temp_files,
+  session_replication_role, temp_file_limit, track_functions, track_io_timing,
+  auto_explain.log_analyze, auto_explain.log_buffers, auto_explain.log_min_duration TO writer WITH GRANT OPTION;
+
+-- The parameters that users choose must not end the sessions of the cluster's own programs, or fill the log with their statements.
+SELECT format('ALTER ROLE %I SET %s = %s', rolname, name, value) FROM pg_roles, (VALUES
+    ('statement_timeout', '0'), ('lock_timeout', '0'), ('transaction_timeout', '0'), ('idle_session_timeout', '0'),
+    ('idle_in_transaction_session_timeout', '0'), ('log_statement', 'none'), ('log_min_duration_statement', '-1'), ('log_duration', 'off')
+  ) AS own (name, value)
+  WHERE rolname IN ('postgres', 'replicator', 'rewinder', 'pleiad_pooler', 'pleiad_metrics')
+    AND NOT coalesce(name || '=' || value = ANY (rolconfig), false) \gexec

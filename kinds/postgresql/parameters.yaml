@@ -1,0 +1,233 @@
+# The parameters of PostgreSQL that users can set. docs/use/parameters.md says which are left out, and why.
+parameters:
+  # Connections and sessions
+  - {name: authentication_timeout, type: integer, unit: s, minimum: 5, maximum: 600, default: 60}
+  - {name: client_connection_check_interval, type: integer, unit: ms, default: 0}
+  - {name: idle_in_transaction_session_timeout, type: integer, unit: ms, default: 0}
+  - {name: idle_session_timeout, type: integer, unit: ms, default: 0}
+  - {name: lock_timeout, type: integer, unit: ms, default: 0}
+  - {name: max_connections, type: integer, minimum: 25, maximum: 5000, change: restart, setting: maxConnections}
+  - {name: ssl_min_protocol_version, type: string, choices: [TLSv1.2, TLSv1.3], default: TLSv1.2}
+  - {name: statement_timeout, type: integer, unit: ms, default: 0}
+  - {name: tcp_keepalives_count, type: integer, default: 0}
+  - {name: tcp_keepalives_idle, type: integer, unit: s, default: 0}
+  - {name: tcp_keepalives_interval, type: integer, unit: s, default: 0}
+  - {name: tcp_user_timeout, type: integer, unit: ms, default: 0}
+  - {name: transaction_timeout, type: integer, unit: ms, default: 0}
+
+  # Memory, files and locks
+  - {name: autovacuum_work_mem, type: integer, unit: kB, minimum: -1, default: -1}
+  - {name: commit_timestamp_buffers, type: integer, unit: 8kB, maximum: 131072, default: 0, change: restart}
+  - {name: deadlock_timeout, type: integer, unit: ms, minimum: 1, default: 1000}
+  - {name: hash_mem_multiplier, type: real, minimum: 1, maximum: 1000, default: 2}
+  - {name: huge_pages, type: string, choices: ["off", "on", try], default: try, change: restart}
+  - {name: logical_decoding_work_mem, type: integer, unit: kB, minimum: 64, default: 65536}
+  - {name: maintenance_work_mem, type: integer, unit: kB, minimum: 64, default: 65536}
+  - {name: max_files_per_process, type: integer, minimum: 64, default: 1000, change: restart}
+  - {name: max_locks_per_transaction, type: integer, minimum: 32, maximum: 1000000, default: 64, change: restart}
+  - {name: max_notify_queue_pages, type: integer, minimum: 64, default: 1048576, change: restart}
+  - {name: max_pred_locks_per_page, type: integer, default: 2}
+  - {name: max_pred_locks_per_relation, type: integer, minimum: -2147483648, default: -2}
+  - {name: max_pred_locks_per_transaction, type: integer, minimum: 10, default: 64, change: restart}
+  - {name: max_prepared_transactions, type: integer, maximum: 10000, default: 0, change: restart}
+  - {name: max_stack_depth, type: integer, unit: kB, minimum: 1024, maximum: 7680, default: 2048}
+  - {name: min_dynamic_shared_memory, type: integer, unit: MB, default: 0, change: restart}
+  - {name: multixact_member_buffers, type: integer, unit: 8kB, minimum: 16, maximum: 131072, default: 32, change: restart}
+  - {name: multixact_offset_buffers, type: integer, unit: 8kB, minimum: 16, maximum: 131072, default: 16, change: restart}
+  - {name: notify_buffers, type: integer, unit: 8kB, minimum: 16, maximum: 131072, default: 16, change: restart}
+  - {name: serializable_buffers, type: integer, unit: 8kB, minimum: 16, maximum: 131072, default: 32, change: restart}
+  - {name: shared_buffers, type: integer, unit: 8kB, minimum: 2048, maximum: 33554432, change: restart, setting: sharedBuffersMb}
+  - {name: subtransaction_buffers, type: integer, unit: 8kB, maximum: 131072, default: 0, change: restart}
+  - {name: temp_buffers, type: integer, unit: 8kB, minimum: 100, maximum: 1073741823, default: 1024}
+  - {name: temp_file_limit, type: integer, unit: kB, minimum: -1, default: -1}
+  - {name: transaction_buffers, type: integer, unit: 8kB, maximum: 131072, default: 0, change: restart}
+  - {name: vacuum_buffer_usage_limit, type: integer, unit: kB, maximum: 16777216, default: 2048}
+  - {name: wal_buffers, type: integer, unit: 8kB, minimum: -1, maximum: 262143, default: -1, change: restart}
+  - {name: work_mem, type: integer, unit: kB, minimum: 1024, maximum: 67108864, setting: workMemMb}
+
+  # Writing
+  - {name: backend_flush_after, type: integer, unit: 8kB, maximum: 256, default: 0}
+  - {name: bgwriter_delay, type: integer, unit: ms, minimum: 10, maximum: 10000, default: 200}
+  - {name: bgwriter_flush_after, type: integer, unit: 8kB, maximum: 256, default: 64}
+  - {name: bgwriter_lru_maxpages, type: integer, maximum: 1073741823, default: 100}
+  - {name: bgwriter_lru_multiplier, type: real, maximum: 10, default: 2}
+  - {name: checkpoint_completion_target, type: real, maximum: 1, default: 0.9}
+  - {name: checkpoint_flush_after, type: integer, unit: 8kB, maximum: 256, default: 32}
+  - {name: checkpoint_timeout, type: integer, unit: s, minimum: 30, maximum: 86400, default: 300}
+  - {name: checkpoint_warning, type: integer, unit: s, default: 30}
+  - {name: commit_delay, type: integer, maximum: 100000, default: 0}
+  - {name: commit_siblings, type: integer, maximum: 1000, default: 5}
+  - {name: effective_io_concurrency, type: integer, maximum: 1000, default: 1}
+  - {name: io_combine_limit, type: integer, unit: 8kB, minimum: 1, maximum: 32, default: 16}
+  - {name: maintenance_io_concurrency, type: integer, maximum: 1000, default: 10}
+  - {name: max_wal_size, type: integer, unit: MB, minimum: 32}
+  - {name: min_wal_size, type: integer, unit: MB, minimum: 32}
+  - {name: wal_compression, type: string, choices: ["off", "on", pglz, lz4, zstd], default: "off"}
+  - {name: wal_writer_delay, type: integer, unit: ms, minimum: 1, maximum: 10000, default: 200}
+  - {name: wal_writer_flush_after, type: integer, unit: 8kB, default: 128}
+
+  # Replication
+  - {name: max_logical_replication_workers, type: integer, maximum: 262143, default: 4, change: restart}
+  - {name: max_parallel_apply_workers_per_subscription, type: integer, maximum: 1024, default: 2}
+  - {name: max_slot_wal_keep_size, type: integer, unit: MB, minimum: 64}
+  - {name: max_standby_streaming_delay, type: integer, unit: ms, minimum: -1, default: 30000}
+  - {name: max_sync_workers_per_subscription, type: integer, maximum: 262143, default: 2}
+  - {name: track_commit_timestamp, type: boolean, default: "off", change: restart}
+  - {name: wal_sender_timeout, type: integer, unit: ms, minimum: 10000, default: 60000}
+
+  # Vacuum
+  - {name: autovacuum, type: boolean, default: "on"}
+  - {name: autovacuum_analyze_scale_factor, type: real, maximum: 100, default: 0.1}
+  - {name: autovacuum_analyze_threshold, type: integer, default: 50}
+  - {name: autovacuum_freeze_max_age, type: integer, minimum: 100000, maximum: 2000000000, default: 200000000, change: restart}
+  - {name: autovacuum_max_workers, type: integer, minimum: 1, maximum: 262143, default: 3, change: restart}
+  - {name: autovacuum_multixact_freeze_max_age, type: integer, minimum: 10000, maximum: 2000000000, default: 400000000, change: restart}
+  - {name: autovacuum_naptime, type: integer, unit: s, minimum: 1, maximum: 2147483, default: 60}
+  - {name: autovacuum_vacuum_cost_delay, type: real, unit: ms, minimum: -1, maximum: 100, default: 2}
+  - {name: autovacuum_vacuum_cost_limit, type: integer, minimum: -1, maximum: 10000, default: -1}
+  - {name: autovacuum_vacuum_insert_scale_factor, type: real, maximum: 100, default: 0.2}
+  - {name: autovacuum_vacuum_insert_threshold, type: integer, minimum: -1, default: 1000}
+  - {name: autovacuum_vacuum_scale_factor, type: real, maximum: 100, default: 0.2}
+  - {name: autovacuum_vacuum_threshold, type: integer, default: 50}
+  - {name: vacuum_cost_delay, type: real, unit: ms, maximum: 100, default: 0}
+  - {name: vacuum_cost_limit, type: integer, minimum: 1, maximum: 10000, default: 200}
+  - {name: vacuum_cost_page_dirty, type: integer, maximum: 10000, default: 20}
+  - {name: vacuum_cost_page_hit, type: integer, maximum: 10000, default: 1}
+  - {name: vacuum_cost_page_miss, type: integer, maximum: 10000, default: 2}
+  - {name: vacuum_failsafe_age, type: integer, maximum: 2100000000, default: 1600000000}
+  - {name: vacuum_freeze_min_age, type: integer, maximum: 1000000000, default: 50000000}
+  - {name: vacuum_freeze_table_age, type: integer, maximum: 2000000000, default: 150000000}
+  - {name: vacuum_multixact_failsafe_age, type: integer, maximum: 2100000000, default: 1600000000}
+  - {name: vacuum_multixact_freeze_min_age, type: integer, maximum: 1000000000, default: 5000000}
+  - {name: vacuum_multixact_freeze_table_age, type: integer, maximum: 2000000000, default: 150000000}
+
+  # Planner and parallel queries
+  - {name: constraint_exclusion, type: string, choices: [partition, "on", "off"], default: partition}
+  - {name: cpu_index_tuple_cost, type: real, default: 0.005}
+  - {name: cpu_operator_cost, type: real, default: 0.0025}
+  - {name: cpu_tuple_cost, type: real, default: 0.01}
+  - {name: cursor_tuple_fraction, type: real, maximum: 1, default: 0.1}
+  - {name: default_statistics_target, type: integer, minimum: 1, maximum: 10000, default: 100}
+  - {name: effective_cache_size, type: integer, unit: 8kB, minimum: 1, default: 524288}
+  - {name: enable_async_append, type: boolean, default: "on"}
+  - {name: enable_bitmapscan, type: boolean, default: "on"}
+  - {name: enable_gathermerge, type: boolean, default: "on"}
+  - {name: enable_group_by_reordering, type: boolean, default: "on"}
+  - {name: enable_hashagg, type: boolean, default: "on"}
+  - {name: enable_hashjoin, type: boolean, default: "on"}
+  - {name: enable_incremental_sort, type: boolean, default: "on"}
+  - {name: enable_indexonlyscan, type: boolean, default: "on"}
+  - {name: enable_indexscan, type: boolean, default: "on"}
+  - {name: enable_material, type: boolean, default: "on"}
+  - {name: enable_memoize, type: boolean, default: "on"}
+  - {name: enable_mergejoin, type: boolean, default: "on"}
+  - {name: enable_nestloop, type: boolean, default: "on"}
+  - {name: enable_parallel_append, type: boolean, default: "on"}
+  - {name: enable_parallel_hash, type: boolean, default: "on"}
+  - {name: enable_partition_pruning, type: boolean, default: "on"}
+  - {name: enable_partitionwise_aggregate, type: boolean, default: "off"}
+  - {name: enable_partitionwise_join, type: boolean, default: "off"}
+  - {name: enable_presorted_aggregate, type: boolean, default: "on"}
+  - {name: enable_seqscan, type: boolean, default: "on"}
+  - {name: enable_sort, type: boolean, default: "on"}
+  - {name: enable_tidscan, type: boolean, default: "on"}
+  - {name: from_collapse_limit, type: integer, minimum: 1, default: 8}
+  - {name: geqo, type: boolean, default: "on"}
+  - {name: geqo_effort, type: integer, minimum: 1, maximum: 10, default: 5}
+  - {name: geqo_generations, type: integer, default: 0}
+  - {name: geqo_pool_size, type: integer, default: 0}
+  - {name: geqo_seed, type: real, maximum: 1, default: 0}
+  - {name: geqo_selection_bias, type: real, minimum: 1.5, maximum: 2, default: 2}
+  - {name: geqo_threshold, type: integer, minimum: 2, default: 12}
+  - {name: jit, type: boolean, default: "on"}
+  - {name: jit_above_cost, type: real, minimum: -1, default: 100000}
+  - {name: jit_inline_above_cost, type: real, minimum: -1, default: 500000}
+  - {name: jit_optimize_above_cost, type: real, minimum: -1, default: 500000}
+  - {name: join_collapse_limit, type: integer, minimum: 1, default: 8}
+  - {name: max_parallel_maintenance_workers, type: integer, maximum: 1024, default: 2}
+  - {name: max_parallel_workers, type: integer, maximum: 1024, default: 8}
+  - {name: max_parallel_workers_per_gather, type: integer, maximum: 1024, default: 2}
+  - {name: max_worker_processes, type: integer, minimum: 2, maximum: 1024, default: 8, change: restart}
+  - {name: min_parallel_index_scan_size, type: integer, unit: 8kB, maximum: 715827882, default: 64}
+  - {name: min_parallel_table_scan_size, type: integer, unit: 8kB, maximum: 715827882, default: 1024}
+  - {name: parallel_leader_participation, type: boolean, default: "on"}
+  - {name: parallel_setup_cost, type: real, default: 1000}
+  - {name: parallel_tuple_cost, type: real, default: 0.1}
+  - {name: plan_cache_mode, type: string, choices: [auto, force_generic_plan, force_custom_plan], default: auto}
+  - {name: random_page_cost, type: real, default: 4}
+  - {name: recursive_worktable_factor, type: real, minimum: 0.001, maximum: 1000000, default: 10}
+  - {name: seq_page_cost, type: real, default: 1}
+  - {name: synchronize_seqscans, type: boolean, default: "on"}
+
+  # Logging and statistics
+  - {name: auto_explain.log_analyze, type: boolean, default: "off"}
+  - {name: auto_explain.log_buffers, type: boolean, default: "off"}
+  - {name: auto_explain.log_format, type: string, choices: [text, xml, json, yaml], default: text}
+  - {name: auto_explain.log_level, type: string, choices: [debug5, debug4, debug3, debug2, debug1, info, notice, warning, log], default: log}
+  - {name: auto_explain.log_min_duration, type: integer, unit: ms, minimum: -1, default: -1}
+  - {name: auto_explain.log_nested_statements, type: boolean, default: "off"}
+  - {name: auto_explain.log_parameter_max_length, type: integer, unit: B, minimum: -1, default: -1}
+  - {name: auto_explain.log_settings, type: boolean, default: "off"}
+  - {name: auto_explain.log_timing, type: boolean, default: "on"}
+  - {name: auto_explain.log_triggers, type: boolean, default: "off"}
+  - {name: auto_explain.log_verbose, type: boolean, default: "off"}
+  - {name: auto_explain.log_wal, type: boolean, default: "off"}
+  - {name: auto_explain.sample_rate, type: real, maximum: 1, default: 1}
+  - {name: compute_query_id, type: string, choices: [auto, regress, "on", "off"], default: auto}
+  - {name: log_autovacuum_min_duration, type: integer, unit: ms, minimum: -1, default: 600000}
+  - {name: log_checkpoints, type: boolean, default: "on"}
+  - {name: log_connections, type: boolean, default: "off"}
+  - {name: log_disconnections, type: boolean, default: "off"}
+  - {name: log_duration, type: boolean, default: "off"}
+  - {name: log_error_verbosity, type: string, choices: [terse, default], default: default}
+  - {name: log_lock_waits, type: boolean, default: "off"}
+  - {name: log_min_duration_statement, type: integer, unit: ms, minimum: -1, default: -1}
+  - {name: log_min_error_statement, type: string, choices: [debug5, debug4, debug3, debug2, debug1, info, notice, warning, error, log, fatal, panic], default: error}
+  - {name: log_min_messages, type: string, choices: [info, notice, warning, error], default: warning}
+  - {name: log_parameter_max_length, type: integer, unit: B, minimum: -1, maximum: 1073741823, default: -1}
+  - {name: log_parameter_max_length_on_error, type: integer, unit: B, minimum: -1, maximum: 1073741823, default: 0}
+  - {name: log_recovery_conflict_waits, type: boolean, default: "off"}
+  - {name: log_replication_commands, type: boolean, default: "off"}
+  - {name: log_statement, type: string, choices: [none, ddl, mod, all], default: none}
+  - {name: log_temp_files, type: integer, unit: kB, minimum: -1, default: -1}
+  - {name: log_timezone, type: string}
+  - {name: pg_prewarm.autoprewarm, type: boolean, default: "on", change: restart}
+  - {name: pg_prewarm.autoprewarm_interval, type: integer, unit: s, maximum: 2147483, default: 300}
+  - {name: pg_stat_statements.max, type: integer, minimum: 100, maximum: 1073741823, default: 5000, change: restart}
+  - {name: pg_stat_statements.save, type: boolean, default: "on"}
+  - {name: pg_stat_statements.track, type: string, choices: [none, top, all], default: top}
+  - {name: pg_stat_statements.track_planning, type: boolean, default: "off"}
+  - {name: shared_preload_libraries, type: list, choices: [pg_stat_statements, auto_explain, pg_prewarm], default: pg_stat_statements, change: restart}
+  - {name: stats_fetch_consistency, type: string, choices: [none, cache, snapshot], default: cache}
+  - {name: track_activity_query_size, type: integer, unit: B, minimum: 100, maximum: 1048576, default: 1024, change: restart}
+  - {name: track_functions, type: string, choices: [none, pl, all], default: none}
+  - {name: track_io_timing, type: boolean, default: "off"}
+  - {name: track_wal_io_timing, type: boolean, default: "off"}
+
+  # Defaults of clients
+  - {name: array_nulls, type: boolean, default: "on"}
+  - {name: backslash_quote, type: string, choices: [safe_encoding, "on", "off"], default: safe_encoding}
+  - {name: bytea_output, type: string, choices: [escape, hex], default: hex}
+  - {name: check_function_bodies, type: boolean, default: "on"}
+  - {name: client_min_messages, type: string, choices: [debug5, debug4, debug3, debug2, debug1, log, notice, warning, error], default: notice}
+  - {name: DateStyle, type: string, default: "ISO, MDY"}
+  - {name: default_text_search_config, type: string}
+  - {name: default_toast_compression, type: string, choices: [pglz, lz4], default: pglz}
+  - {name: default_transaction_deferrable, type: boolean, default: "off"}
+  - {name: default_transaction_isolation, type: string, choices: ["read committed", "repeatable read"], default: "read committed"}
+  - {name: escape_string_warning, type: boolean, default: "on"}
+  - {name: extra_float_digits, type: integer, minimum: -15, maximum: 3, default: 1}
+  - {name: gin_fuzzy_search_limit, type: integer, default: 0}
+  - {name: gin_pending_list_limit, type: integer, unit: kB, minimum: 64, default: 4096}
+  - {name: IntervalStyle, type: string, choices: [postgres, postgres_verbose, sql_standard, iso_8601], default: postgres}
+  - {name: lc_monetary, type: string}
+  - {name: lc_numeric, type: string}
+  - {name: lc_time, type: string}
+  - {name: quote_all_identifiers, type: boolean, default: "off"}
+  - {name: row_security, type: boolean, default: "on"}
+  - {name: search_path, type: string, default: "\"$user\", public"}
+  - {name: standard_conforming_strings, type: boolean, default: "on"}
+  - {name: TimeZone, type: string}
+  - {name: transform_null_equals, type: boolean, default: "off"}
+  - {name: xmlbinary, type: string, choices: [base64, hex], default: base64}
+  - {name: xmloption, type: string, choices: [content, document], default: content}

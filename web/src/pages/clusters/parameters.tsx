@@ -1,0 +1,85 @@
+// The parameters of a cluster's software, which are settings under the software's own names.
+import { useState } from "preact/hooks";
+import type { Schema } from "../../api/client";
+import type { Kind } from "../../api/kinds";
+import { t } from "../../text";
+import { Textarea } from "../../ui/Form";
+
+type Values = Record<string, string>;
+
+const text = t.update;
+
+/** parametersIn returns the values that belong to no setting. */
+export const parametersIn = (kind: Kind | undefined, values: Values = {}): Values =>
+  Object.fromEntries(Object.entries(values).filter(([name]) => !isSetting(kind, name)));
+
+export const isSetting = (kind: Kind | undefined, name: string) =>
+  Boolean(kind?.settings?.some((setting) => setting.name === name));
+
+/** changesIn returns how typed lines differ from some values. A value that is gone becomes empty, which resets it. */
+function changesIn(lines: string, present: Values): Values {
+  const typed: Values = Object.fromEntries(Object.keys(present).map((name) => [name, ""]));
+  for (const [, name = "", value = ""] of lines.matchAll(/^[ \t]*([^\s=#]+)[ \t]*=?(.*)$/gm)) {
+    typed[name] = value.trim();
+  }
+  return Object.fromEntries(Object.entries(typed).filter(([name, value]) => value !== present[name]));
+}
+
+function valuesText({ type, choices, minimum = 0, maximum, unit = "" }: Schema["ClusterParameter"]): string {
+  const isNumber = type === "integer" || type === "real";
+  return choices?.join(", ") ?? (isNumber ? `${minimum} … ${maximum ?? ""} ${unit}` : type);
+}
+
+interface Props {
+  kind?: Kind;
+  /** The settings and the parameters that the cluster has or inherits. */
+  values?: Values;
+  onChanges: (changes: Values) => void;
+}
+
+export function ParameterField({ kind, values, onChanges }: Props) {
+  const [present] = useState(() => parametersIn(kind, values));
+  const [lines, setLines] = useState(() =>
+    Object.entries(present)
+      .map(([name, value]) => `${name} = ${value}\n`)
+      .join(""),
+  );
+  if (!kind?.parameters) return null;
+
+  return (
+    <details open={Object.keys(present).length > 0}>
+      <summary>{text.parameters}</summary>
+      <Textarea
+        label={text.parameters}
+        hint={text.parametersHint}
+        value={lines}
+        onValue={(typed) => {
+          setLines(typed);
+          onChanges(changesIn(typed, present));
+        }}
+      />
+      <details>
+        <summary>{text.parameterList}</summary>
+        <table>
+          <thead>
+            <tr>
+              {Object.values(text.parameterColumns).map((title) => (
+                <th key={title}>{title}</th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {kind.parameters.map((parameter) => (
+              <tr key={parameter.name}>
+                <td>{parameter.name}</td>
+                <td>{valuesText(parameter)}</td>
+                <td>{parameter.default}</td>
+                <td>{parameter.change}</td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </details>
+    </details>
+  );
+}
