@@ -187,7 +187,7 @@ test-reports: image ## replay public bug reports on real Kubernetes, Nomad and S
 test-databases: core-image ## fill, damage and cut off real PostgreSQL and Valkey clusters
 	@hack/install run lxd test django
 	$(call kind_images,kinds/postgresql kinds/valkey)
-	$(E2E) -run '$(or $(RUN),TestDatabases|TestOperationsMeet|TestMistakes|TestRestoreTests|TestApplicationNeeds)' -databases
+	$(E2E) -run '$(or $(RUN),TestDatabases|TestOperationsMeet|TestMistakes|TestRestoreTests|TestApplicationNeeds|TestImports)' -databases
 
 .PHONY: test-database-metrics
 test-database-metrics: image ## send the metrics of real PostgreSQL and Valkey clusters to a monitoring store

@@ -96,6 +96,10 @@ targets:
         minutes: 15
         paths: kinds/{postgresql,valkey}/ internal/model/parameter.go test/e2e/{parameters_,testdata/shop}
         with: {RUN: TestApplicationNeeds}
+      - name: imports
+        minutes: 8
+        paths: kinds/{postgresql,valkey}/ internal/control/cluster/imports/ internal/cli/clusterimport.go test/e2e/imports_
+        with: {RUN: TestImports}
       - name: restore-tests
         minutes: 20
         paths: kinds/{postgresql,valkey}/ internal/control/cluster/restoretests/ internal/kind/diskspace/ test/e2e/restoretest_

@@ -36,7 +36,7 @@ type ClusterKind struct {
 	Actions []ClusterAction `json:"actions,omitempty"`
 	// Roles of the logins for applications. A type without any has no such logins.
 	LoginRoles []LoginRole `json:"loginRoles,omitempty"`
-	// Values: addOns, advancedSettings, autoscaling, backups, certificates, changeLog, converged, hardening, kubeconfig, labels, metrics, podCidr, registryPasswords, restoreTests, serviceCidr, sharedService, workloads.
+	// Values: addOns, advancedSettings, autoscaling, backups, certificates, changeLog, converged, hardening, imports, kubeconfig, labels, metrics, podCidr, registryPasswords, restoreTests, serviceCidr, sharedService, workloads.
 	Features []KindFeature `json:"features,omitempty"`
 	// A command to try once 'pleiad cluster env' has set up the client.
 	Example string `json:"example,omitempty"`
@@ -55,6 +55,7 @@ const (
 	FeatureChangeLog         KindFeature = "changeLog"    // it can be restored to a point in time
 	FeatureConverged         KindFeature = "converged"    // the control plane can run workloads, or not
 	FeatureHardening         KindFeature = "hardening"
+	FeatureImports           KindFeature = "imports" // it can load a dump, or copy a running server
 	FeatureKubeconfig        KindFeature = "kubeconfig"
 	FeatureLabels            KindFeature = "labels"  // pools have labels and taints
 	FeatureMetrics           KindFeature = "metrics" // nodes send metrics to their project's monitoring store

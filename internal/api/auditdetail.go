@@ -24,6 +24,10 @@ func detailOf(body any) any {
 		model.ResourceTicketCreateSpec, model.LimitsSpec, map[string]model.QuotaStatus, model.ClusterActionSpec, model.ClusterLoginSpec,
 		model.ClusterRestoreOperation, model.DeletedRestoreSpec:
 		return body
+	case model.ClusterImportSpec:
+		if checked, err := b.Checked(); err == nil {
+			return map[string]any{"host": checked.Server.Host, "fileId": b.FileID, "follow": b.Follow, "check": b.Check}
+		}
 	case model.UserUpdateSpec:
 		return map[string]any{"disabled": b.Disabled, "passwordChanged": b.Password != ""}
 	case model.HostCreateSpec:

@@ -16,4 +16,5 @@ func clusterActionRoutes(s *server) {
 	change(s, o, clusters, func(ctx context.Context, id string, spec model.ClusterActionSpec) (*model.Task, error) {
 		return s.ClusterActions.RunAction(ctx, id, spec)
 	})
+	clusterImportRoutes(s)
 }

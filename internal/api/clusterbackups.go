@@ -78,7 +78,7 @@ func clusterBackupRoutes(s *server) {
 		}
 	})
 	s.handle("GET "+wire.PathBackup+"{id}", route{stream: true}, func(w http.ResponseWriter, r *http.Request) {
-		sendFile(s, w, r, func(id string, out io.Writer) error { return service.DownloadBackup(r.Context(), nodeOf(r), id, out) })
+		sendFile(s, w, r, func(id string, out io.Writer) error { return downloadForNode(r.Context(), s, nodeOf(r), id, out) })
 	})
 	s.handle("GET "+PathReplicaBackup+"{id}", route{stream: true, quiet: true}, func(w http.ResponseWriter, r *http.Request) {
 		sendFile(s, w, r, func(id string, out io.Writer) error { return service.ExportBackup(r.Context(), id, out) })

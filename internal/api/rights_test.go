@@ -145,7 +145,7 @@ func (s *society) send(caller, request, body string) (status int, text string) {
 	r, w := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
 	if strings.HasPrefix(body, "grant_type") {
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	} else if request == "POST /v1/images" || strings.HasSuffix(path, "/attach_iso") {
+	} else if request == "POST /v1/images" || strings.HasSuffix(path, "/attach_iso") || strings.HasSuffix(path, "/import_files") {
 		form, contentType := imageForm("", "i", "content")
 		r.Body = io.NopCloser(strings.NewReader(form))
 		r.Header.Set("Content-Type", contentType)

@@ -32,7 +32,7 @@ func TestEveryRouteIsInTheTable(t *testing.T) {
 
 // uploads reports whether the body of a route is a form with a file.
 func uploads(pattern string) bool {
-	return pattern == "POST /v1/images" || pattern == "POST /v1/vms/{id}/attach_iso"
+	return pattern == "POST /v1/images" || pattern == "POST /v1/vms/{id}/attach_iso" || pattern == "POST /v1/clusters/{id}/import_files"
 }
 
 // successOf returns the status with which a route answers a valid request.
@@ -138,6 +138,7 @@ func TestServiceCalls(t *testing.T) {
 		"POST /v1/images/{id}/roll_out":                    "RollOutImage image 2",
 		"POST /v1/clusters/{id}/nodes/{node}/restart":      "Restart cluster vm false",
 		"POST /v1/clusters/{id}/nodes/{node}/replace":      "Replace cluster vm true",
+		"POST /v1/clusters/{id}/imports":                   "Import cluster redis://old",
 		"POST /v1/clusters/{id}/actions":                   "RunAction cluster switchover",
 		"DELETE /v1/clusters/{id}/logins/{login}":          "DeleteLogin cluster shop",
 		"POST /v1/warm-pools":                              "CreateWarmPool a 2",

@@ -132,6 +132,8 @@ var table = []struct {
 	{"POST /v1/clusters/{id}/pools", clusterWriters, "/v1/clusters/cluster/pools", `{"name":"db"}`},
 	{"POST /v1/clusters/{id}/pools/{pool}/resize", clusterWriters, "/v1/clusters/cluster/pools/db/resize", `{"autoscaling":{"max":3}}`},
 	{"DELETE /v1/clusters/{id}/pools/{pool}", clusterWriters, "/v1/clusters/cluster/pools/db", ""},
+	{"POST /v1/clusters/{id}/imports", clusterWriters, "/v1/clusters/cluster/imports", `{"url":"redis://old"}`},
+	{"POST /v1/clusters/{id}/import_files", clusterWriters, "/v1/clusters/cluster/import_files", ""},
 	{"POST /v1/clusters/{id}/actions", clusterWriters, "/v1/clusters/cluster/actions", `{"name":"switchover"}`},
 	{"GET /v1/clusters/{id}/nodes", clusterReaders, "/v1/clusters/cluster/nodes", ""},
 	{"GET /v1/clusters/{id}/nodes/{node}/logs", clusterUsers, "/v1/clusters/cluster/nodes/vm/logs", ""},

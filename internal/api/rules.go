@@ -268,6 +268,8 @@ var rules = map[string]rule{
 	"PATCH /v1/clusters/{id}/iam":                need(policy.Grant, clusters),
 	"DELETE /v1/clusters/{id}":                   need(policy.Delete, clusters),
 
+	"POST /v1/clusters/{id}/imports":          need(policy.Change, clusters),
+	"POST /v1/clusters/{id}/import_files":     need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/actions":          need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/logins":           need(policy.Grant, clusters), // a login outlasts its creator's role
 	"DELETE /v1/clusters/{id}/logins/{login}": need(policy.Grant, clusters),

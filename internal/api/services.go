@@ -59,6 +59,7 @@ type Services struct {
 	AddOns          AddOns
 	Clusters        Clusters
 	ClusterActions  ClusterActions
+	ClusterImports  ClusterImports
 	ClusterLogins   ClusterLogins
 	ClusterNodes    ClusterNodes
 	NodeAccess      NodeAccess
@@ -126,6 +127,7 @@ func ServicesOf(c *control.Controller) Services {
 		AddOns:          c.AddOns,
 		Clusters:        c.Clusters,
 		ClusterActions:  c.Actions,
+		ClusterImports:  c.Imports,
 		ClusterLogins:   c.Logins,
 		ClusterNodes:    c.Servicing,
 		NodeAccess:      c.NodeAccess,

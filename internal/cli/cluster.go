@@ -97,6 +97,7 @@ func init() { register(forTenants, clusterCommand) }
 func clusterCommand(s *session) *cobra.Command {
 	return clusters.command(s, clusterCreate(s), clusterDelete(s), clusterShow(s), clusterCheck(s), clusterVMs(s), clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s), clusterRecover(s),
 		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterEnv(s), clusterDockerEnv(s), clusterCertToFile(s), clusterBackupCommand(s),
+		clusterImport(s),
 		clusterRun(s), clusterHistory(s), clusterSupportBundle(s), clusterLogins(s), clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
 

@@ -21,6 +21,7 @@ type clusterFlags struct {
 	properties            map[string]*string // by name of the property
 	egress                egressFlags
 	addOns                addOnFlags
+	imports               importFlags
 	noWait, dryRun        bool
 }
 
@@ -52,6 +53,9 @@ settings of a type, with their defaults.`,
 		if err := flags.fill(ctx, s, c, &spec); err != nil {
 			return err
 		}
+		if err := flags.imports.readForCreate(s.prompt, flags.shape.kind); err != nil {
+			return err
+		}
 		setOptions(c, &spec)
 		if flags.dryRun {
 			return previewCluster(ctx, s, api, project.ID, spec, flags.shape.kind)
@@ -73,6 +77,12 @@ settings of a type, with their defaults.`,
 				return err
 			}
 		}
+		if flags.imports.source != "" {
+			if err := flags.imports.run(ctx, s, api, ref{task.Entity.ID, spec.Name}); err != nil {
+				fmt.Fprintf(s.env.Stderr, "Cluster %s exists. To try the import again, see \"pleiad cluster import --help\".\n", spec.Name)
+				return err
+			}
+		}
 		if !flags.noWait && s.out.format == formatTable {
 			shell := thisMachine(s.env.Getenv).Shell(parentProgram())
 			fmt.Fprintln(s.env.Stderr, "To use it, run:", shell.Evaluate(envCommand(c, spec.Name)))
@@ -90,6 +100,7 @@ settings of a type, with their defaults.`,
 		f.BoolVar(&flags.dryRun, "dry-run", false, "show the nodes, their cost and everything that is missing, and create nothing")
 	})
 	noWaitFlag(c, &flags.noWait)
+	flags.imports.addToCreate(c)
 	c.Flags().BoolVar(&spec.Cold, "cold", false, "build the cluster even if a warm one fits")
 	flagGroup(c, "Network", func(f *pflag.FlagSet) {
 		f.StringVar(&spec.EndpointIP, "endpoint-ip", "", "`ADDRESS` of the cluster's API (default: a free address of the subnet)")

@@ -25,6 +25,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/datarestores"
 	"github.com/pleiad/pleiad/internal/control/cluster/deleted"
 	"github.com/pleiad/pleiad/internal/control/cluster/endpoints"
+	"github.com/pleiad/pleiad/internal/control/cluster/imports"
 	"github.com/pleiad/pleiad/internal/control/cluster/logins"
 	"github.com/pleiad/pleiad/internal/control/cluster/losses"
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
@@ -103,6 +104,8 @@ type Config struct {
 	Workers int
 	// BackupDir is the directory for the backups of clusters, and ChangesDir that for their change logs.
 	BackupDir, ChangesDir string
+	// ImportsDir is the directory for the files that users upload for imports. The controller empties it.
+	ImportsDir string
 	// ContentsDir is the directory for data backups.
 	ContentsDir string
 	// Restic has the paths at which to look for that program. Without any, clusters' backups leave out their volumes.
@@ -180,6 +183,7 @@ type Controller struct {
 	Sets       *sets.Service
 
 	RestoreTests *restoretests.Service
+	Imports      *imports.Service
 	DataBackups  *databackups.Service
 	DataRestores *datarestores.Service
 	Repositories *repositories.Service
@@ -288,7 +292,7 @@ func New(cfg Config) *Controller {
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core), servicing.RestartFollower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
 	tests := restoretests.Core{Base: base, Clusters: core}
-	runner.Register(restoretests.Reconciler{Core: tests})
+	runner.Register(restoretests.Reconciler{Core: tests}, imports.Sweeper{Store: cfg.Store})
 	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket, HasRepositories: data.Repositories.InBucket})
 	runner.Register(buckets.Sweeper{Registry: storage})
 	runner.Register(data.reconcilers...)
@@ -313,6 +317,8 @@ func New(cfg Config) *Controller {
 	warmPools := &warm.Service{Core: core, Writer: users}
 	clusterService := &clusters.Service{Core: core, Writer: users, Claim: warmPools.Claim}
 	access := &nodeaccess.Service{Core: core, Call: switchboard.Call}
+	actionService := &actions.Service{Base: base, Writer: users, Clusters: core}
+	uploads := &imports.Files{Base: base, Dir: blob.Dir(cfg.ImportsDir), Limit: storage.ServerLimit}
 	settings := &deployment.Service{Base: base, Writer: users}
 	if cfg.TryPasswords {
 		settings.Dial, core.DialFromNode = passwordcheck.Directly, access.Dial
@@ -336,7 +342,7 @@ func New(cfg Config) *Controller {
 		Monitoring: monitor,
 		AddOns:     &addons.Service{Base: base, Writer: users, Ledger: ledger},
 		Clusters:   clusterService,
-		Actions:    &actions.Service{Base: base, Writer: users, Clusters: core},
+		Actions:    actionService,
 		Servicing:  &servicing.Service{Core: core, Writer: users, Observer: observed},
 		NodeAccess: access,
 		Workloads:  &workloads.Service{Core: core, Nodes: access},
@@ -363,6 +369,7 @@ func New(cfg Config) *Controller {
 		Causes:     causes,
 		Sets:       &sets.Service{Types: core.Types(), Writer: users, Hosts: drift.Inspector{Base: base, Sessions: sessions}},
 
+		Imports:      &imports.Service{Service: actionService, Files: uploads},
 		RestoreTests: &restoretests.Service{Core: tests, Writer: users},
 		DataBackups:  &databackups.Service{Core: data.Core.Core, Writer: users},
 		DataRestores: &datarestores.Service{Core: data.Core, Writer: users},
@@ -382,7 +389,10 @@ func (c *Controller) Run(ctx context.Context) error {
 	}
 
 	var wg sync.WaitGroup
-	for _, run := range []func(context.Context){c.Ledger.Run, c.Nodes.Run, c.Calls.Run, c.Images.Run, c.Backups.Run, c.mirror.Run, c.Accounts.Run, c.Causes.Run, c.Replicas.Run} {
+	for _, run := range []func(context.Context){
+		c.Ledger.Run, c.Nodes.Run, c.Calls.Run, c.Images.Run, c.Backups.Run, c.mirror.Run, c.Imports.Files.Run,
+		c.Accounts.Run, c.Causes.Run, c.Replicas.Run,
+	} {
 		wg.Go(func() { run(ctx) })
 	}
 	wg.Wait()

@@ -134,7 +134,7 @@ type View struct {
 	AddOnInputs map[string]AddOnInput
 	// Secrets are the issued secrets, by Request.Name.
 	Secrets map[string]Secret
-	// Passwords are those of the cluster's logins, by ClusterLogin.User.
+	// Passwords are those of the cluster's logins, by ClusterLogin.User, and that of ImportPassword.
 	Passwords map[string]string
 	// Nodes are all existing nodes, including those being deleted.
 	Nodes []Node
@@ -272,6 +272,8 @@ type Progress struct {
 	// Message describes the progress in words, e.g. "2 of 3 nodes joined".
 	Message string
 	Error   *model.Error
+	// Warnings belong to a completed operation.
+	Warnings []model.Error
 }
 
 // Request asks the controller to issue a secret. Each name is issued once and then stays

@@ -30,3 +30,9 @@ type Operator interface {
 	// ShortOfSpace reports whether a data disk is nearly full.
 	ShortOfSpace(v View) bool
 }
+
+// ImportPassword is the key in View.Passwords for the server that the running import reads. No login has such a user.
+const ImportPassword = "source of the import"
+
+// ImportFilePrefix starts the name under which a node downloads an uploaded file, as it does a backup.
+const ImportFilePrefix = "import-"

@@ -27,4 +27,6 @@ type RunningAction struct {
 	Name   string `json:"name"`
 	NodeID string `json:"nodeId"`
 	TaskID string `json:"taskId"`
+	// Import is set for ActionImport.
+	Import *RunningImport `json:"import,omitempty"`
 }

@@ -29,7 +29,7 @@ type ClusterKind struct {
 	Options      []ClusterOption    `json:"options,omitempty" doc:"Options that a cluster of this type can have."`
 	Actions      []ClusterAction    `json:"actions,omitempty"`
 	LoginRoles   []LoginRole        `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
-	Features     []KindFeature      `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,kubeconfig,labels,metrics,podCidr,registryPasswords,restoreTests,serviceCidr,sharedService,workloads"`
+	Features     []KindFeature      `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,imports,kubeconfig,labels,metrics,podCidr,registryPasswords,restoreTests,serviceCidr,sharedService,workloads"`
 	Example      string             `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
 }
 
@@ -46,6 +46,7 @@ const (
 	FeatureChangeLog         KindFeature = "changeLog"    // it can be restored to a point in time
 	FeatureConverged         KindFeature = "converged"    // the control plane can run workloads, or not
 	FeatureHardening         KindFeature = "hardening"
+	FeatureImports           KindFeature = "imports" // it can load a dump, or copy a running server
 	FeatureKubeconfig        KindFeature = "kubeconfig"
 	FeatureLabels            KindFeature = "labels"  // pools have labels and taints
 	FeatureMetrics           KindFeature = "metrics" // nodes send metrics to their project's monitoring store

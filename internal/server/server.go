@@ -106,6 +106,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		// Files without a record are deleted, so each installation has its own directory.
 		BackupDir: filepath.Join(o.DataDir, "backups", identity.control().ID), BackupLimit: int64(o.BackupLimitGB) << 30,
 		ChangesDir: filepath.Join(o.DataDir, "backups", "changes", identity.control().ID), TryPasswords: true,
+		ImportsDir:  filepath.Join(o.DataDir, "imports"),
 		ContentsDir: filepath.Join(o.DataDir, "backups", "contents"), Restic: restic.Paths(),
 		CompanyCAs: func() []byte { return files.company.Load().trustAnchors() },
 	})

@@ -92,6 +92,16 @@ actions:
     duty: standby
     becomes: primary
     script: {run: scripts/switchover.sh, timeout: 300}
+  - name: cut-over
+    description: End an import that follows its source, once the writes there have stopped. It copies the last changes and the sequences.
+    roles: [server]
+    duty: primary
+    script: {run: scripts/cut-over.sh, timeout: 3600}
+  - name: stop-following
+    description: Abandon an import that follows its source. The data that has arrived stays.
+    roles: [server]
+    duty: primary
+    script: scripts/stop-following.sh
 
 defaults:
   ports: [5432]
@@ -167,6 +177,7 @@ roles:
     forget: scripts/forget.sh
     backup: {run: scripts/backup.sh, timeout: 43200}
     unpack: {run: scripts/unpack.sh, timeout: 43200}
+    import: {run: scripts/import.sh, timeout: 86400}
     beforeTest: {run: scripts/before-test.sh, timeout: 600}
     testRestore: {run: scripts/test-restore.sh, timeout: 43200}
     restore: {run: scripts/restore.sh, timeout: 3600}

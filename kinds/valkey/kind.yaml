@@ -92,6 +92,7 @@ roles:
     backup: {run: scripts/backup.sh, timeout: 43200}
     unpack: {run: scripts/unpack.sh, timeout: 43200}
     restore: {run: scripts/restore.sh, timeout: 3600}
+    import: {run: scripts/import.sh, timeout: 43200}
     beforeTest: scripts/before-test.sh
     testRestore: {run: scripts/test-restore.sh, timeout: 43200}
     check: scripts/check-server.sh

@@ -172,6 +172,7 @@ func (w *World) Config(replica string) control.Config {
 		Library: new(declared.Library), Images: w.Files, Identity: w.ID, NodeEndpoints: []string{"https://100.64.0.1:9443"},
 		Replica: replica, ReplicaName: "server " + replica, Logger: log, Clock: w.Clock.Now,
 		BackupDir: filepath.Join(w.backupDir, replica), ChangesDir: filepath.Join(w.backupDir, "changes", replica),
+		ImportsDir:  filepath.Join(w.backupDir, "imports", replica),
 		ContentsDir: w.ContentsDir(), Restic: w.Restic,
 	}
 }

@@ -136,6 +136,9 @@ func appendAction(c *cluster) {
 	if steps == nil {
 		r := c.roleOf(n)
 		steps = r.kind.spec.action(running.Name).stepsFor(r, c.scopeOf(n), running.TaskID)
+		if running.Import != nil {
+			giveRequest(steps[0].Command, running.Import, c.View.Passwords[kind.ImportPassword])
+		}
 		for i, step := range steps {
 			if step.Command != nil {
 				steps[i] = n.Clock.Timed(nodestate.WithVariable(step, taskVariable, running.TaskID), 0)
@@ -175,6 +178,9 @@ func (o operator) ActionProgress(v kind.View) kind.Progress {
 	}
 	for _, step := range steps {
 		if r := n.Node.Report.Result(step.ID); r != nil && r.Hash == step.Hash() && r.Error != "" {
+			if running.Import != nil {
+				return kind.Progress{State: model.TaskError, Error: importFailure(r)}
+			}
 			return fail(model.Errorf(model.CodeNodeStepFailed, "node %s: %s: %s", name, step.Title, r.Error).With("node", name).With("log", r.LogTail))
 		}
 		if !n.Did(step.ID) {
@@ -185,7 +191,7 @@ func (o operator) ActionProgress(v kind.View) kind.Progress {
 	duty, command := c.roleOf(n).kind.spec.action(running.Name).Becomes, n.Told(stepAction)
 	switch {
 	case duty == "":
-		return nodestate.Progress(true, true, "")
+		return kind.Progress{State: model.TaskCompleted, Warnings: importWarnings(n.Node.Report.Result(stepAction).Output)}
 	case showsDuty(c, n, duty):
 		return nodestate.Progress(true, true, name+" is now "+duty)
 	case n.Clock.Age(*command) > time.Duration(command.Command.TimeoutSeconds)*time.Second+dutyWithin:

@@ -39,7 +39,7 @@ func checkOperation(l *loader) {
 	for i, a := range s.Actions {
 		checkAction(l, fmt.Sprint("actions.", i), a, s.Actions[:i])
 	}
-	s.Actions = append(s.Actions, resetActions(s)...)
+	s.Actions = slices.Concat(s.Actions, resetActions(s), importActions(s))
 }
 
 func checkChange(l *loader, path string, setting model.ClusterSetting) {

@@ -52,6 +52,9 @@ func (k *Kind) Describe() model.ClusterKind {
 	d := model.ClusterKind{Type: s.Type, Title: s.Title, Description: s.Description, Settings: s.Settings, Example: s.Access.Example}
 	d.LoginRoles, d.Parameters = s.Access.LoginRoles, s.parameters
 	for _, a := range s.Actions {
+		if a.Name == model.ActionImport { // it has a request of its own
+			continue
+		}
 		d.Actions = append(d.Actions, model.ClusterAction{
 			Name: a.Name, Description: a.Description, Roles: a.Roles, Duty: a.Duty, NeedsNode: a.NeedsNode, Destroys: a.Destroys,
 		})
@@ -71,7 +74,7 @@ func (k *Kind) Describe() model.ClusterKind {
 		model.FeatureBackups: k.control().Backup != nil, model.FeatureCertificates: s.Access.Credential == credentialCertificate,
 		model.FeatureConverged: s.Converged, model.FeaturePodCIDR: s.Overlay != nil, model.FeatureRegistryPasswords: s.Egress.AuthFile != "",
 		model.FeatureChangeLog: s.Backups.Log, model.FeatureMetrics: s.firstRole(func(r *role) bool { return r.Metrics != nil }) != nil,
-		model.FeatureRestoreTests: k.control().TestRestore != nil,
+		model.FeatureRestoreTests: k.control().TestRestore != nil, model.FeatureImports: k.control().Import != nil,
 	} {
 		if has {
 			d.Features = append(d.Features, feature)

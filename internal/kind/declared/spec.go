@@ -159,6 +159,9 @@ type hooks struct {
 	Unpack    *script `yaml:"unpack"`
 	Restore   *script `yaml:"restore"`
 
+	// The primary runs this to load data from elsewhere.
+	Import *script `yaml:"import"`
+
 	// One node of the control plane runs these to test a backup.
 	BeforeTest  *script `yaml:"beforeTest"`
 	TestRestore *script `yaml:"testRestore"`

@@ -83,15 +83,17 @@ postgresql:
     - hostssl postgres replicator,rewinder {{.Cluster.Subnet}} scram-sha-256
     - host all postgres,replicator,rewinder all reject
     - local postgres pleiad_pooler,pleiad_metrics peer map=services
-    - local all replicator,rewinder,reader,writer,pleiad_rescue reject
+    - local all replicator,rewinder,reader,pleiad_rescue reject
     - hostssl all reader,pleiad_rescue all cert map=users
     - include_if_exists /run/postgresql-space-hba.conf # see space.sh
+    - local all writer peer map=services # see source.sh
     - hostssl all writer all cert map=users
     - hostssl all all all scram-sha-256
     - local all all scram-sha-256 # from PgBouncer
   pg_ident:
     - services pgbouncer pleiad_pooler
     - services prometheus pleiad_metrics
+    - services nobody writer
     - "users /^reader: reader"
     - "users /^writer: writer"
     - "users /^writer: pleiad_rescue"

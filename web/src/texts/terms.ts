@@ -60,6 +60,7 @@ export const terms: Dictionary = {
   CHANGE_CLUSTER_VERSION_REPLACE_NODES: "Replace the nodes",
   CHECK_CLUSTER_UPGRADE: "Check for an upgrade",
   CHECK_UPGRADE: "Look for obstacles",
+  UPLOAD_IMPORT_FILE: "Upload a file to import",
   TEST_CLUSTER_RESTORE: "Test a restore",
   CLAIM_WARM_CLUSTER: "Claim a warm cluster",
   CONFIGURE_CLUSTER: "Enable cluster type",

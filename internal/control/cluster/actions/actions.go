@@ -26,7 +26,7 @@ type Service struct {
 
 // RunAction starts an action on one node of a cluster.
 func (s *Service) RunAction(ctx context.Context, clusterID string, spec model.ClusterActionSpec) (*model.Task, error) {
-	cl, err := idleCluster(s.Store, clusterID)
+	cl, err := IdleCluster(s.Store, clusterID)
 	if err != nil {
 		return nil, err
 	}
@@ -42,20 +42,33 @@ func (s *Service) RunAction(ctx context.Context, clusterID string, spec model.Cl
 	if err != nil {
 		return nil, err
 	}
-	task := s.NewTask(model.OpRunAction, model.Entity{ID: cl.ID, Kind: "cluster"}, stepRun)
+	return s.Start(ctx, cl.ID, model.RunningAction{Name: action.Name}, node, func(*store.Tx) error { return nil })
+}
+
+// Start gives a node an action. It calls prepare in the same transaction.
+func (s *Service) Start(
+	ctx context.Context, clusterID string, action model.RunningAction, node *model.VM, prepare func(*store.Tx) error,
+) (*model.Task, error) {
+	task := s.NewTask(model.OpRunAction, model.Entity{ID: clusterID, Kind: "cluster"}, stepRun)
 	task.Steps[0].Options = map[string]string{model.OptionChange: action.Name + " on " + node.Name}
+	action.NodeID, action.TaskID = node.ID, task.ID
+
 	return task, s.Update(ctx, func(tx *store.Tx) error {
-		cl, err := idleCluster(tx, clusterID)
+		cl, err := IdleCluster(tx, clusterID)
 		if err != nil {
 			return err
 		}
-		cl.Action = &model.RunningAction{Name: action.Name, NodeID: node.ID, TaskID: task.ID}
+		if err := prepare(tx); err != nil {
+			return err
+		}
+
+		cl.Action = &action
 		return tasks.PutWithCluster(tx, task, cl)
 	})
 }
 
-// idleCluster returns a cluster unless a task or another action may be interrupting its nodes.
-func idleCluster(r store.Reader, id string) (*model.Cluster, error) {
+// IdleCluster returns a cluster unless a task or another action may be interrupting its nodes.
+func IdleCluster(r store.Reader, id string) (*model.Cluster, error) {
 	cl, err := store.Lookup(r, store.Clusters, id, model.CodeClusterNotFound)
 	if err != nil {
 		return nil, err

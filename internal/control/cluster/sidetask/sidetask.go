@@ -172,6 +172,7 @@ func (f Follower) record(tx *store.Tx, id string, p kind.Progress) error {
 		return store.IgnoreNotFound(err)
 	}
 	if p.State.Finished() && len(t.Steps) == 1 {
+		t.Steps[0].Warnings = append(t.Steps[0].Warnings, p.Warnings...)
 		tasks.Finish(t, f.Now())
 	}
 	if err := store.Tasks.Put(tx, t); err != nil || !p.State.Finished() || f.End == nil {

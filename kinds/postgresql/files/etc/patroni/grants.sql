@@ -50,7 +50,7 @@ GRANT pg_read_all_stats TO replicator;
 GRANT pg_use_reserved_connections TO pleiad_rescue, pleiad_pooler;
 
 GRANT SET ON PARAMETER deadlock_timeout, log_duration, log_lock_waits, log_min_duration_statement, log_statement, log_temp_files,
-  session_replication_role, temp_file_limit, track_functions, track_io_timing,
+  log_min_error_statement, session_replication_role, temp_file_limit, track_functions, track_io_timing,
   auto_explain.log_analyze, auto_explain.log_buffers, auto_explain.log_min_duration TO writer WITH GRANT OPTION;
 
 -- The parameters that users choose must not end the sessions of the cluster's own programs, or fill the log with their statements.

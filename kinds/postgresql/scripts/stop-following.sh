@@ -1,0 +1,5 @@
+#!/bin/bash
+. scripts/common.sh
+. scripts/source.sh
+find_feed
+end_feed
