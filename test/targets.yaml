@@ -51,7 +51,7 @@ targets:
     shows: after 200 backups, checks and logins, a cluster has no more files, processes, memory, objects or records than after 50
     protects: data
     days: 30
-    paths: +data +trial test/e2e/{ageing_,testdata/census,testdata/observe}
+    paths: +data +trial test/e2e/{ageing_,testdata/census}
     parts:
       - {name: postgresql, minutes: 18, paths: +folder kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: TestKindsAge/postgresql}}
       - {name: valkey, minutes: 12, paths: +folder kinds/valkey/, with: {KINDS: kinds/valkey, RUN: TestKindsAge/valkey}}

@@ -67,7 +67,7 @@ func clusterBackupRoutes(s *server) {
 	change(s, n.op("setBackupSchedule", "PUT /v1/clusters/{id}/backup_schedule", "Set when a cluster is backed up"), clusters, service.SetBackupSchedule)
 	change(s, n.op("restoreCluster", "POST /v1/clusters/{id}/restore", "Return a cluster to the state in one of its backups"), clusters, service.RestoreCluster)
 	act(s, n.op("testClusterRestore", "POST /v1/clusters/{id}/restore_tests", "Restore a cluster's newest backup away from its data"), clusters,
-		s.RestoreTests.TestRestore)
+		func(ctx context.Context, id string) (*model.Task, error) { return s.RestoreTests.TestRestore(ctx, id) })
 	get(s, n.op("getClusterBackup", "GET /v1/backups/{id}", "Show a backup of a cluster"), n)
 	act(s, n.op("deleteClusterBackup", "DELETE /v1/backups/{id}", "Delete a backup of a cluster"), n, service.DeleteBackup)
 	downloadRoute(s, n.op("downloadClusterBackup", "GET /v1/backups/{id}/content", "Download a backup of a cluster, decrypted"))

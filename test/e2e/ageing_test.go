@@ -17,17 +17,14 @@ import (
 
 	"github.com/pleiad/pleiad/internal/blob/s3test"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/plan"
 	"github.com/pleiad/pleiad/internal/store/backup/backupfile"
 )
 
 var ageRounds = flag.Int("age-rounds", 200, "`number` of times that TestKindsAge runs each job")
 
-var (
-	//go:embed testdata/census.sh
-	censusScript string
-	//go:embed testdata/observe.sh
-	observeScript string
-)
+//go:embed testdata/census.sh
+var censusScript string
 
 // expiring matches what grows with each job by design, and expires by time. A kind lists its own in test/expiring.
 var expiring = []string{`^records (tasks|audit|receipts)`, `^objects (changes|store)$`}
@@ -155,7 +152,9 @@ func (a *ageing) observe(t *testing.T, round int) {
 		return
 	}
 	for _, node := range get[[]model.VM](t, a.b, "cluster", "list-vms", a.name) {
-		onNode(t, a.b, a.name, node.Name, observeScript, "10")
+		for _, o := range must(plan.Parse([]byte(onNode(t, a.b, a.name, node.Name, "cat /var/lib/pleiad/plan.json")))).Observe {
+			onNode(t, a.b, a.name, node.Name, `for _ in $(seq 10); do timeout 20 "$@" >/dev/null 2>&1 || true; done`, o.Argv...)
+		}
 	}
 }
 

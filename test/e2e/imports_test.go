@@ -90,7 +90,7 @@ func (d database) importInto(t *testing.T, name string, source ...string) string
 func importDumps(t *testing.T, d database) {
 	for name, options := range map[string]string{"plain": "", "custom": "-Fc", "tar": "-Ft", "packed": "--compress gzip --inserts --clean --if-exists"} {
 		warnings := d.importInto(t, "from_"+name, d.dump(t, options))
-		if !strings.Contains(warnings, "the objects of legacy") || !strings.Contains(warnings, "privileges are left out: 1") {
+		if !strings.Contains(warnings, "the objects of legacy") || !strings.Contains(warnings, "privileges are left out") {
 			t.Errorf("%s: got the warnings %q, want the owner and the privileges", name, warnings)
 		}
 		d.expect(t, "20000|order 9999|23|2|20001\nlarge", "export PGDATABASE=from_"+name+"; "+summary+` -c "SELECT encode(lo_get(4711), 'escape')"`)

@@ -12,7 +12,7 @@ import (
 
 const (
 	countBackupSlots = psqlAsRoot + `-c "SELECT count(*) FROM pg_replication_slots WHERE slot_name LIKE '%backup%'"`
-	showStartTime    = psqlAsRoot + `-c 'SELECT pg_postmaster_start_time()'`
+	showStartTime    = psqlAsRoot + `-c 'SELECT extract(epoch FROM pg_postmaster_start_time())'`
 )
 
 // TestServerUpgradeMendsPostgreSQL lets v0.6.0 take backups until its leaked slots stop them. Today's server must take

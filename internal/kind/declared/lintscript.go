@@ -14,7 +14,7 @@ var (
 	anyVariable   = regexp.MustCompile(`\$\{?([A-Z]{5,7}_[A-Z_]+)`)
 	// observing matches the scripts that report through their output, and so must go on after a failure.
 	observing     = regexp.MustCompile(`\.(check|survey|duty|metrics|missing|review)$`)
-	aboutBackup   = regexp.MustCompile(`\.(backup|unpack|restore)$`)
+	aboutBackup   = regexp.MustCompile(`\.(backup|unpack|restore|beforeTest|testRestore)$`)
 	aboutRecovery = regexp.MustCompile(`\.revive$`)
 )
 

@@ -95,6 +95,7 @@ cause() {
   sed -nE '/Broken pipe|output file/d; s/^(pg_dump: |pg_restore: |zstd: )?error: (.*)/cannot read the source: \2/p; s/^zstd: (.*)/cannot unpack the file: \1/p' "$work/source"
   cat "$work/dump"
   sed -nE 's/^(psql:[^ ]* )?(ERROR|FATAL|error): +//p' "$work/target" | sed -E "s/.*extension \".*/&; drop it in the source, or ask an operator for an image that allows it/"
+  tail -n 1 "$work/target" | tr ';' ,
 }
 
 work=$(mktemp -d) must_leave=
