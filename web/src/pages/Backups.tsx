@@ -5,7 +5,6 @@ import { has, kindOf } from "../api/kinds";
 import { backups, backupsOf, clusters, projects, type Backup, type Cluster } from "../api/store";
 import { bytes, dateTime } from "../format";
 import { sortBy } from "../lists";
-import { ChangeDialog, type Change } from "../parts/ChangeDialog";
 import {
   commonFacts,
   createdColumn,
@@ -15,7 +14,6 @@ import {
   projectColumn,
   stateColumn,
 } from "../parts/columns";
-import { NumberInput } from "../parts/fields";
 import { linkTo } from "../parts/links";
 import {
   deleteAction,
@@ -30,12 +28,11 @@ import { software } from "../parts/tables";
 import { t } from "../text";
 import { Actions, type Action } from "../ui/Actions";
 import { openDialog } from "../ui/Dialog";
-import { Checkbox } from "../ui/Form";
 import { Facts, Page } from "../ui/Page";
 import { download } from "../ui/save";
 import { Table, type Column } from "../ui/Table";
 import { canChangeNow } from "./clusters/actions";
-import { Contents } from "./later";
+import { BackupSchedule, Contents } from "./later";
 import { canRestore, copyAction, Restore, restoreToTimeAction } from "./Restore";
 
 export const backupSection: Section<Schema["ClusterBackup"]> = section({
@@ -129,28 +126,21 @@ function BackupPage({ of: backup }: { of: Backup }) {
 
 export const supportsBackups = (cluster: Cluster) => has("backups", kindOf(cluster));
 
-const scheduleOf = (cluster: Cluster) => ({ intervalMinutes: 60, keep: 24, ...cluster.backupSchedule });
+export const scheduleOf = (cluster: Cluster) => ({
+  intervalMinutes: 60,
+  keep: 24,
+  ...cluster.backupSchedule,
+});
 
-const hasChangeLog = (cluster: Cluster) => has("changeLog", kindOf(cluster));
+export const hasChangeLog = (cluster: Cluster) => has("changeLog", kindOf(cluster));
 
 /** retentionOf returns for how many minutes the change log of a cluster is kept. */
-function retentionOf(cluster: Cluster): number {
+export function retentionOf(cluster: Cluster): number {
   const { intervalMinutes, keep, retentionMinutes } = scheduleOf(cluster);
   return retentionMinutes ?? Math.max(keep * intervalMinutes, cluster.formerRetentionMinutes ?? 0);
 }
 
-const hasTests = (cluster: Cluster) => has("restoreTests", kindOf(cluster));
-
-const weekMinutes = 7 * 24 * 60;
-
-/** testsOf returns whether a cluster has scheduled restore tests, and the minutes between them. */
-function testsOf({ backupSchedule, restoreTests }: Cluster) {
-  const { skipTests, testIntervalMinutes } = backupSchedule ?? {};
-  return {
-    on: !skipTests && Boolean(testIntervalMinutes ?? restoreTests?.byDefault),
-    minutes: testIntervalMinutes ?? weekMinutes,
-  };
-}
+export const hasTests = (cluster: Cluster) => has("restoreTests", kindOf(cluster));
 
 export function ClusterBackups({ cluster }: { cluster: Cluster }) {
   const { disabled, intervalMinutes, keep } = scheduleOf(cluster);
@@ -161,14 +151,14 @@ export function ClusterBackups({ cluster }: { cluster: Cluster }) {
         <p class="muted">
           {disabled ? t.backup.unscheduled : t.backup.schedule(intervalMinutes, keep)}
           {!disabled && hasChangeLog(cluster) && ` ${t.backup.retained(retentionOf(cluster))}`}
-          {passedTime && ` ${t.backup.tested(new Date(passedTime).toLocaleString(), passedSeconds)}`}
+          {passedTime && ` ${t.backup.tested(dateTime(passedTime), passedSeconds)}`}
         </p>
         <Actions
           actions={[
             {
               label: t.backup.changeSchedule,
               when: can("grant", cluster),
-              run: () => openDialog(<Schedule cluster={cluster} />),
+              run: () => openDialog(<BackupSchedule cluster={cluster} />),
             },
             {
               label: t.backup.testNow,
@@ -192,48 +182,5 @@ export function ClusterBackups({ cluster }: { cluster: Cluster }) {
         empty={<Nothing in={backupSection} />}
       />
     </>
-  );
-}
-
-function Schedule({ cluster }: { cluster: Cluster }) {
-  const { disabled, intervalMinutes, keep, retentionMinutes } = scheduleOf(cluster);
-  const tests = testsOf(cluster);
-  const change: Change = (api, values) =>
-    api.PUT("/v1/clusters/{id}/backup_schedule", {
-      ...on(cluster),
-      body: {
-        ...cluster.backupSchedule,
-        disabled: !values("enabled"),
-        intervalMinutes: Number(values("interval")),
-        keep: Number(values("keep")),
-        retentionMinutes: Number(values("retention")) || undefined,
-        ...(hasTests(cluster) && { skipTests: !values("tested"), testIntervalMinutes: Number(values("testInterval")) }),
-      },
-    });
-  return (
-    <ChangeDialog title={t.backup.changeSchedule} verb={t.save} change={change}>
-      <Checkbox label={t.backup.enabled} name="enabled" defaultChecked={!disabled} />
-      <div class="columns">
-        <NumberInput label={t.backup.interval} name="interval" min={5} initial={intervalMinutes} />
-        <NumberInput label={t.backup.keep} name="keep" min={1} initial={keep} />
-      </div>
-      {hasChangeLog(cluster) && (
-        <NumberInput
-          label={t.backup.retention}
-          hint={t.backup.retentionHint}
-          name="retention"
-          min={5}
-          required={false}
-          initial={retentionMinutes}
-          placeholder={String(retentionOf(cluster))}
-        />
-      )}
-      {hasTests(cluster) && (
-        <>
-          <Checkbox label={t.backup.testsEnabled} name="tested" defaultChecked={tests.on} />
-          <NumberInput label={t.backup.testInterval} name="testInterval" min={5} initial={tests.minutes} />
-        </>
-      )}
-    </ChangeDialog>
   );
 }

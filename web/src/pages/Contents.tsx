@@ -11,6 +11,7 @@ import { createdColumn, optional, secondary, stateColumn } from "../parts/column
 import { NumberInput } from "../parts/fields";
 import { deleteAction, protectAction } from "../parts/section";
 import { t } from "../text";
+import { scheduleTexts } from "../texts/schedule";
 import { contentsTexts as text } from "../texts/contents";
 import { Actions, type Action } from "../ui/Actions";
 import { openDialog } from "../ui/Dialog";
@@ -122,10 +123,15 @@ function Schedule({ source, noun }: { source: VM | Disk; noun: "vms" | "disks" }
 
   return (
     <ChangeDialog title={t.backup.changeSchedule} verb={t.save} change={change}>
-      <Checkbox label={t.backup.enabled} name="enabled" defaultChecked />
+      <Checkbox label={scheduleTexts.enabled} name="enabled" defaultChecked />
       <div class="columns">
-        <NumberInput label={t.backup.interval} name="interval" min={5} initial={intervalMinutes ?? 1440} />
-        <NumberInput label={t.backup.keep} name="keep" min={1} initial={keep} />
+        <NumberInput
+          label={scheduleTexts.interval}
+          name="interval"
+          min={5}
+          initial={intervalMinutes ?? 1440}
+        />
+        <NumberInput label={scheduleTexts.keep} name="keep" min={1} initial={keep} />
       </div>
     </ChangeDialog>
   );

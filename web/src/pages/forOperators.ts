@@ -7,3 +7,8 @@ export { default as Settings } from "./settings/Settings";
 export { default as DeletedList } from "./Deleted";
 export { OrphanDetail, OrphanList } from "./Orphans";
 export { default as Contents } from "./Contents";
+export { BackupSchedule } from "./BackupSchedule";
+export { ParameterField } from "./clusters/parameters";
+export { ChangePool } from "./clusters/ChangePool";
+export { UpdateCluster } from "./clusters/Update";
+export { Logins } from "./clusters/Logins";

@@ -14,3 +14,8 @@ export const DeletedList = lazy(async () => ({ default: (await load()).DeletedLi
 export const OrphanList = lazy(async () => ({ default: (await load()).OrphanList }));
 export const OrphanDetail = lazy(async () => ({ default: (await load()).OrphanDetail }));
 export const Contents = lazy(async () => ({ default: (await load()).Contents }));
+export const BackupSchedule = lazy(async () => ({ default: (await load()).BackupSchedule }));
+export const ParameterField = lazy(async () => ({ default: (await load()).ParameterField }));
+export const ChangePool = lazy(async () => ({ default: (await load()).ChangePool }));
+export const UpdateCluster = lazy(async () => ({ default: (await load()).UpdateCluster }));
+export const Logins = lazy(async () => ({ default: (await load()).Logins }));

@@ -32,6 +32,8 @@ export function SettingFacts({ kind, values }: { kind?: Kind; values?: Record<st
     spellOut(setting.name),
     settingText(setting, values?.[setting.name] || setting.default),
   ]);
-  const parameters = Object.entries(values ?? {}).filter(([name]) => kind?.parameters?.some((p) => p.name === name));
+  const parameters = Object.entries(values ?? {}).filter(([name]) =>
+    kind?.parameters?.some((p) => p.name === name),
+  );
   return <Facts title={t.settings.title} facts={[...settings, ...parameters]} />;
 }

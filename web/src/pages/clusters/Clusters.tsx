@@ -26,6 +26,7 @@ import { Card, Facts, Loading, Page, Split, Tabs } from "../../ui/Page";
 import { Table, type Column } from "../../ui/Table";
 import { useAsync, useTick } from "../../ui/useAsync";
 import { ClusterBackups, supportsBackups } from "../Backups";
+import { Logins } from "../later";
 import { clusterActions, deleteClusterAction, resumeAction } from "./actions";
 import { AddOns, addOnsOf } from "./AddOns";
 import { optionFacts } from "./options";
@@ -34,7 +35,6 @@ import { createClusterAction } from "./Create";
 import { poolsOf } from "./groups";
 import { ClusterHistory } from "./History";
 import { KindActions } from "./KindActions";
-import { Logins } from "./Logins";
 import { nodeActions, nodeViews, supportBundleAction } from "./nodes";
 import { Pools } from "./Pools";
 

@@ -15,7 +15,7 @@ import { final } from "../../ui/Final";
 import { Checkbox, Input, Select, type Values } from "../../ui/Form";
 import { Facts } from "../../ui/Page";
 import { canChangeNow, canResizeNow } from "./actions";
-import { ChangePool } from "./ChangePool";
+import { ChangePool } from "../later";
 import { drainFrom, DrainOptions } from "./drain";
 import { onPool, poolsOf, resizeGroup, resizePool, workerPools, type PoolGroup } from "./groups";
 import { labelsFrom, labelsOf, pairsText, taintsFrom, taintsOf } from "./marks";

@@ -33,7 +33,11 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
     cluster.dataDiskGb ?? Math.max(0, ...(kind?.roles ?? []).map((role) => role.dataDiskGb ?? 0));
 
   function change(api: Api, values: Values) {
-    const body: Schema["ClusterUpdateSpec"] = { settings: { ...settings, ...parameters }, flavors, ...changedOptions(cluster, values) };
+    const body: Schema["ClusterUpdateSpec"] = {
+      settings: { ...settings, ...parameters },
+      flavors,
+      ...changedOptions(cluster, values),
+    };
     const size = Number(values("size"));
     if (size > diskSize) body.dataDiskGb = size;
     return api.PATCH("/v1/clusters/{id}", { ...on(cluster), body });
@@ -82,7 +86,7 @@ export function UpdateCluster({ cluster }: { cluster: Cluster }) {
           />
         ))}
       </SettingsBox>
-      <ParameterField kind={kind} values={cluster.settings} onChanges={setParameters} />
+      {kind?.parameters && <ParameterField kind={kind} values={cluster.settings} onChanges={setParameters} />}
       <OptionFields cluster={cluster} />
     </ChangeDialog>
   );

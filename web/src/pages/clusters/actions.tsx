@@ -20,7 +20,7 @@ import { drainFrom, DrainOptions, type Drain } from "./drain";
 import { groupsOf, resizeGroup } from "./groups";
 import { recoverAction } from "./Recover";
 import { GroupSize } from "./sizes";
-import { UpdateCluster } from "./Update";
+import { UpdateCluster } from "../later";
 
 export const canChangeNow = (cluster: Cluster) =>
   can("change", cluster) &&

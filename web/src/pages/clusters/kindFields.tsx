@@ -14,7 +14,7 @@ import { final } from "../../ui/Final";
 import { Checkbox, Checkboxes, Input, Segments, Select, type Option } from "../../ui/Form";
 import { ManualLink } from "../../ui/Manual";
 import { countOf, withCount, withType, type FieldsProps } from "./spec";
-import { isSetting, ParameterField } from "./parameters";
+import { ParameterField } from "../later";
 
 const text = t.createCluster;
 
@@ -97,26 +97,30 @@ const withoutField = ({ message }: Problem) => sentence(message.replace(/^settin
 export function SettingFields({ kind, spec, change, problem }: FieldsProps & { problem?: Problem }) {
   const inherited = backups.get(spec.backupId)?.settings;
   const refused = settingIn(problem, kind);
-  const settings = Object.entries(spec.settings ?? {}).filter(([name]) => isSetting(kind, name));
+  const settings = Object.entries(spec.settings ?? {}).filter(([name]) =>
+    kind.settings?.some((setting) => setting.name === name),
+  );
   return (
     <>
-    <SettingsBox key={kind.type} kind={kind} open={Boolean(refused ?? spec.settings ?? inherited)}>
-      {kind.settings?.map((setting) => (
-        <SettingField
-          key={setting.name}
-          setting={setting}
-          value={spec.settings?.[setting.name] ?? inherited?.[setting.name] ?? setting.default ?? ""}
-          error={problem && setting === refused ? withoutField(problem) : undefined}
-          onValue={(value) => change({ settings: { ...spec.settings, [setting.name]: value } })}
+      <SettingsBox key={kind.type} kind={kind} open={Boolean(refused ?? spec.settings ?? inherited)}>
+        {kind.settings?.map((setting) => (
+          <SettingField
+            key={setting.name}
+            setting={setting}
+            value={spec.settings?.[setting.name] ?? inherited?.[setting.name] ?? setting.default ?? ""}
+            error={problem && setting === refused ? withoutField(problem) : undefined}
+            onValue={(value) => change({ settings: { ...spec.settings, [setting.name]: value } })}
+          />
+        ))}
+      </SettingsBox>
+      {kind.parameters && (
+        <ParameterField
+          key={`${kind.type} ${spec.backupId ?? ""}`}
+          kind={kind}
+          values={inherited}
+          onChanges={(changes) => change({ settings: { ...Object.fromEntries(settings), ...changes } })}
         />
-      ))}
-    </SettingsBox>
-    <ParameterField
-      key={`${kind.type} ${spec.backupId ?? ""}`}
-      kind={kind}
-      values={inherited}
-      onChanges={(changes) => change({ settings: { ...Object.fromEntries(settings), ...changes } })}
-    />
+      )}
     </>
   );
 }

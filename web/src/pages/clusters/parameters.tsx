@@ -2,19 +2,16 @@
 import { useState } from "preact/hooks";
 import type { Schema } from "../../api/client";
 import type { Kind } from "../../api/kinds";
-import { t } from "../../text";
+import { parameterTexts as text } from "../../texts/parameters";
 import { Textarea } from "../../ui/Form";
 
 type Values = Record<string, string>;
 
-const text = t.update;
-
 /** parametersIn returns the values that belong to no setting. */
-export const parametersIn = (kind: Kind | undefined, values: Values = {}): Values =>
-  Object.fromEntries(Object.entries(values).filter(([name]) => !isSetting(kind, name)));
-
-export const isSetting = (kind: Kind | undefined, name: string) =>
-  Boolean(kind?.settings?.some((setting) => setting.name === name));
+const parametersIn = (kind: Kind | undefined, values: Values = {}): Values =>
+  Object.fromEntries(
+    Object.entries(values).filter(([name]) => !kind?.settings?.some((setting) => setting.name === name)),
+  );
 
 /** changesIn returns how typed lines differ from some values. A value that is gone becomes empty, which resets it. */
 function changesIn(lines: string, present: Values): Values {

@@ -1,0 +1,8 @@
+// The texts of the field for parameters, which loads later.
+
+export const parameterTexts = {
+  parameters: "Parameters",
+  parametersHint: "One NAME = VALUE on each line, under the names of the software's own manual.",
+  parameterList: "All parameters",
+  parameterColumns: { name: "Name", values: "Values", preset: "Default", change: "Change" },
+};
