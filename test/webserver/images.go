@@ -32,10 +32,13 @@ func nodeImage(version string) (io.Reader, error) {
 //go:embed queue.yaml
 var queueKind string
 
+//go:embed parameters.yaml
+var queueParameters string
+
 // queueImage returns a node image that carries its own kind.
 func queueImage() (io.Reader, error) {
 	m := archivetest.Manifest("v2.1.0")
-	m.Kind, m.Images, m.Definition = "QUEUE", nil, map[string]string{"kind.yaml": queueKind}
+	m.Kind, m.Images, m.Definition = "QUEUE", nil, map[string]string{"kind.yaml": queueKind, "parameters.yaml": queueParameters}
 	m.Components["queue"] = m.Version
 	return withPayload(m)
 }

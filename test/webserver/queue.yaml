@@ -33,6 +33,7 @@ roles:
     backup: queuectl export
     unpack: pleiad-agent backup "$PLEIAD_BACKUP_ID" | queuectl stage
     restore: queuectl import
+    testRestore: queuectl verify
   - name: registry
     description: Knows which broker has which queue.
     group: service

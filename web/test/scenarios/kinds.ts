@@ -161,6 +161,19 @@ export default [
       await seeGone(rows(card(page, "Nodes")).filter({ hasText: "mail-broker-0" }));
       await seeState(page, "Ready");
 
+      await button(page, "Change").click();
+      await dialog.locator("summary", { hasText: /^Parameters/ }).click();
+      await dialog.locator("summary", { hasText: "All parameters" }).click();
+      await see(dialog, "error, info, debug");
+      await fill(dialog, { Parameters: "heartbeat = 1" });
+      await button(dialog, "Change").click();
+      await see(dialog.getByRole("alert"), /heartbeat.*5/);
+      await checkAccessibility(page, "dialog");
+      await fill(dialog, { Parameters: "heartbeat = 2min\nlog.level = debug" });
+      await button(dialog, "Change").click();
+      await see(card(page, "Settings"), "debug");
+      await seeState(page, "Ready");
+
       await act(page, "Purge queues", { Node: "mail-broker-1", "Destroy this data": true });
       await link(tabs(page), "History").click();
       await see(page, /ompleted \(purge-queues on mail-broker-1\)/);

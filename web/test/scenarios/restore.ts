@@ -93,7 +93,7 @@ export default [
     },
   },
   {
-    name: "a shorter interval keeps the change log, and a retention shortens it",
+    name: "a shorter interval keeps the change log, a retention shortens it, and a restore is tested",
     as: "owner",
     async run(page) {
       await page.goto("/clusters/new");
@@ -107,11 +107,17 @@ export default [
       await seeState(page, "Ready");
       await link(tabs(page), "Backups").click();
 
-      await act(page, "Change schedule", { "Minutes between": "5" });
+      await act(page, "Change schedule", { "Minutes between backups": "5" });
       await see(page, /every 5 minutes.*keeps all changes for 24 hours/);
 
       await act(page, "Change schedule", { "Minutes of changes": "120" });
       await see(page, "keeps all changes for 2 hours");
+
+      await act(page, "Change schedule", { "Minutes between restore tests": "600" });
+      await button(page, "Back up now").click();
+      await rows(page).filter({ hasText: "Manual" }).waitFor();
+      await button(page, "Test a restore").click();
+      await see(page, /A restore last worked on .* and took \d+ s/);
 
       await remove(page, "journal");
     },
