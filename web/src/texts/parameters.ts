@@ -4,5 +4,5 @@ export const parameterTexts = {
   parameters: "Parameters",
   parametersHint: "One NAME = VALUE on each line, under the names of the software's own manual.",
   parameterList: "All parameters",
-  parameterColumns: { name: "Name", values: "Values", preset: "Default", change: "Change" },
+  preset: (value: string) => `default ${value}`,
 };

@@ -164,7 +164,7 @@ export default [
       await button(page, "Change").click();
       await dialog.locator("summary", { hasText: /^Parameters/ }).click();
       await dialog.locator("summary", { hasText: "All parameters" }).click();
-      await see(dialog, "error, info, debug");
+      await see(dialog, "error, info, debug · default info · reload");
       await fill(dialog, { Parameters: "heartbeat = 1" });
       await button(dialog, "Change").click();
       await see(dialog.getByRole("alert"), /heartbeat.*5/);

@@ -27,6 +27,11 @@ function valuesText({ type, choices, minimum = 0, maximum, unit = "" }: Schema["
   return choices?.join(", ") ?? (isNumber ? `${minimum} … ${maximum ?? ""} ${unit}` : type);
 }
 
+function factsOf(parameter: Schema["ClusterParameter"]): string {
+  const preset = parameter.default && text.preset(parameter.default);
+  return [valuesText(parameter).trim(), preset, parameter.change].filter(Boolean).join(" · ");
+}
+
 interface Props {
   kind?: Kind;
   /** The settings and the parameters that the cluster has or inherits. */
@@ -57,25 +62,13 @@ export function ParameterField({ kind, values, onChanges }: Props) {
       />
       <details>
         <summary>{text.parameterList}</summary>
-        <table>
-          <thead>
-            <tr>
-              {Object.values(text.parameterColumns).map((title) => (
-                <th key={title}>{title}</th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {kind.parameters.map((parameter) => (
-              <tr key={parameter.name}>
-                <td>{parameter.name}</td>
-                <td>{valuesText(parameter)}</td>
-                <td>{parameter.default}</td>
-                <td>{parameter.change}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+        <ul>
+          {kind.parameters.map((parameter) => (
+            <li key={parameter.name}>
+              <code>{parameter.name}</code> <small>{factsOf(parameter)}</small>
+            </li>
+          ))}
+        </ul>
       </details>
     </details>
   );
