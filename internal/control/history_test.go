@@ -10,6 +10,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
@@ -128,6 +129,27 @@ func TestLatestAvoidsWhatARestoreHasDiscarded(t *testing.T) {
 	w.Done(w.s.Backups.DeleteBackup(t.Context(), first))
 	_, err = w.s.Backups.RestorePoint(t.Context(), w.cluster, "latest")
 	checkRefusal(t, err, "only data that it has discarded")
+}
+
+func TestDeletedClusterSaysThatItRepeatsARestore(t *testing.T) {
+	w, ctx := newLogWorld(t), t.Context()
+	setUndo(w.World, w.s, 7, 0)
+	w.Done(w.backUp(w.cluster))
+	good := w.mark("good")
+	w.during("save", func(string) error { return errors.New("the bucket is down") })
+
+	w.unpacked <- nil
+	w.Done(w.s.Backups.RestoreCluster(ctx, w.cluster, model.ClusterRestoreOperation{Time: good.String(), SkipLastBackup: true}))
+	w.Done(w.s.Clusters.Delete(ctx, w.cluster, model.ClusterDeleteOptions{SkipLastBackup: true}))
+	left, err := disks.Former(w.Store, w.cluster)
+	w.check(err)
+	w.Done(w.s.Disks.DeleteDisk(ctx, left[0].ID))
+
+	w.unpacked <- nil
+	got := warningCodes(w.Finished(w.s.Deleted.Restore(ctx, w.cluster, model.DeletedRestoreSpec{})))
+	if !slices.Contains(got, model.CodeHistoryReplaced) {
+		t.Errorf("got the warnings %v, want HistoryReplaced", got)
+	}
 }
 
 func TestRecoveryStartsAnotherLog(t *testing.T) {

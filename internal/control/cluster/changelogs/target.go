@@ -52,7 +52,7 @@ func (l *Log) reaches(target model.RestoreTarget, now int64) (bool, error) {
 		return true, nil
 	}
 	return false, model.Errorf(model.CodeInvalidEntity, "time: the saved changes end at %s", timeText(l.Until)).
-		WithAction("choose a time that 'pleiad cluster backup times CLUSTER' lists")
+		WithAction("choose a time that 'pleiad cluster backup times %s' lists", l.ClusterID)
 }
 
 func timeText(millis int64) string { return model.RestoreTarget{Time: millis}.String() }

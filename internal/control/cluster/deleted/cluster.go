@@ -141,7 +141,7 @@ func (r request) warnings(cl *model.Cluster, from source) (all []model.Error) {
 	if old := r.kept.Cluster.ExtendedProperties[property]; old != cl.ExtendedProperties[property] {
 		warn("give your applications the endpoint from 'pleiad cluster show "+cl.Name+"'", "cluster %s gets a new address, because %s is not free", cl.Name, old)
 	}
-	return all
+	return append(all, from.warnings...)
 }
 
 // handOver gives a new cluster what the deleted one has left. It precedes the reservation, which could otherwise purge these disks.

@@ -19,6 +19,7 @@ type source struct {
 	// backup is set only if there are no dataDisks. restoreTime is its target in the change log.
 	backup      *model.ClusterBackup
 	restoreTime string
+	warnings    []model.Error
 	// lostNewest is set if a disk that had the newest data is gone.
 	lostNewest bool
 }
@@ -49,22 +50,22 @@ func (s *Service) sourceOf(kept *model.Remains) (source, error) {
 		return from, nil
 	}
 
-	if from.backup, from.restoreTime = s.lastBackup(kept.Cluster); from.backup != nil || from.lostNewest {
+	if point, err := s.lastSaved(kept.Cluster); err == nil {
+		from.backup, from.restoreTime, from.warnings = &point.Backup, point.Time, point.Warnings
+	}
+	if from.backup != nil || from.lostNewest {
 		from.dataDisks = nil // those of workers must not meet other data
 	}
 	return from, nil
 }
 
-// lastBackup returns a cluster's last saved state. If it has none, that is the backup from which it was being created, or nil.
-func (s *Service) lastBackup(cl *model.Cluster) (_ *model.ClusterBackup, restoreTime string) {
+// lastSaved returns a cluster's last saved state. If it has none, that is the backup from which it was being created.
+func (s *Service) lastSaved(cl *model.Cluster) (model.RestorePoint, error) {
 	point, err := s.Backups.LastSaved(cl, "", "")
 	if err != nil && cl.Restore != nil {
-		point, err = s.Backups.LastSaved(cl, cl.Restore.BackupID, "")
+		return s.Backups.LastSaved(cl, cl.Restore.BackupID, "")
 	}
-	if err != nil {
-		return nil, ""
-	}
-	return &point.Backup, point.Time
+	return point, err
 }
 
 // Source says where a deleted cluster would get its data from. It returns "" for other objects.
