@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,8 +44,9 @@ type history struct {
 	database
 	random  *rand.Rand
 	rows    []int
-	last    int
 	moments []moment
+	// last is the newest row whose commit has returned.
+	last atomic.Int64
 }
 
 type moment struct {
@@ -102,15 +104,17 @@ func pick[T any](h *history, choices []T) T { return choices[h.random.IntN(len(c
 // write adds a row, and remembers the moment.
 func (h *history) write(t *testing.T, after string) {
 	t.Helper()
-	h.last++
-	h.rows = append(slices.Clone(h.rows), h.last)
-	h.repeat(t, "inserted", fmt.Sprintf(`sql -c 'INSERT INTO history VALUES (%d) ON CONFLICT DO NOTHING' && echo inserted`, h.last))
+	row := int(h.last.Load()) + 1
+	h.rows = append(slices.Clone(h.rows), row)
+	h.repeat(t, "inserted", fmt.Sprintf(`sql -c 'INSERT INTO history VALUES (%d) ON CONFLICT DO NOTHING' && echo inserted`, row))
+	h.last.Add(1)
 
 	now := must(strconv.ParseInt(h.sql(t, "SELECT floor(extract(epoch FROM now()) * 1000)"), 10, 64))
 	h.moments = append(h.moments, moment{after, now, h.rows})
 }
 
-// whileReading fails if the port for reads has a row that the primary has neither before nor after.
+// whileReading fails if the port for reads has a row that the primary has neither before nor after. A commit
+// that has not returned is exempt, because the primary hides it while it waits for its synchronous standby.
 func (h *history) whileReading(t *testing.T, move func()) {
 	ctx, stop := context.WithCancel(t.Context())
 	var reader sync.WaitGroup
@@ -119,10 +123,11 @@ func (h *history) whileReading(t *testing.T, move func()) {
 
 	reader.Go(func() {
 		for ctx.Err() == nil {
+			pending := fmt.Sprint(h.last.Load() + 1)
 			out, err := h.try(t, `set -e; export PGCONNECT_TIMEOUT=2
 for port in "" "$PG_READS" ""; do timeout 5 psql -XqAt -d "$port" -c "`+selectRows+`"; done`)
 			if reads := strings.Split(strings.ReplaceAll(out, "rows:", ""), "\n"); err == nil && len(reads) == 3 {
-				known := strings.Fields(reads[0] + " " + reads[2])
+				known := append(strings.Fields(reads[0]+" "+reads[2]), pending)
 				if slices.ContainsFunc(strings.Fields(reads[1]), func(row string) bool { return !slices.Contains(known, row) }) {
 					t.Errorf("got %q from the primary, the port for reads and the primary, want no other rows than the primary's", reads)
 				}
