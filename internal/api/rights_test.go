@@ -299,6 +299,9 @@ func TestIDsInBodiesAreChecked(t *testing.T) {
 		if name == "StepSpec" { // its ids only choose among the caller's own objects and tasks
 			continue
 		}
+		if name == "ClusterImportSpec" { // the controller accepts only a file of the same cluster
+			continue
+		}
 		if name == "ClusterOperation" { // it is only in answers
 			continue
 		}

@@ -56,8 +56,8 @@ SELECT lo_from_bytea(4711, 'large');
 SQL`)
 }
 
-// dump returns the path of a dump of the source.
-func (d database) dump(t *testing.T, options string) string {
+// dumpOf returns the path of a dump of the source.
+func dumpOf(t *testing.T, d database, options string) string {
 	t.Helper()
 	name := fmt.Sprint("dump-", time.Now().UnixNano())
 	d.expect(t, "dumped", fmt.Sprintf(`export PGUSER=legacy PGDATABASE=old PGSSLCERTMODE=disable PGPASSWORD="$(cat <<'END'
@@ -68,7 +68,7 @@ pg_dump %s >/tmp/%s && echo dumped`, sourcePassword, options, name))
 	return filepath.Join(d.client.root, "tmp", name)
 }
 
-func (d database) sourceFlags(t *testing.T, password string) []string {
+func sourceFlags(t *testing.T, d database, password string) []string {
 	file := filepath.Join(t.TempDir(), "password")
 	check(t, os.WriteFile(file, []byte(password), 0o600))
 
@@ -77,7 +77,7 @@ func (d database) sourceFlags(t *testing.T, password string) []string {
 }
 
 // importInto returns the warnings.
-func (d database) importInto(t *testing.T, name string, source ...string) string {
+func importInto(t *testing.T, d database, name string, source ...string) string {
 	t.Helper()
 	d.sql(t, "CREATE DATABASE "+name)
 	_, warnings, err := d.b.try(t, 10*time.Minute, append([]string{"cluster", "import", d.name, "--database", name}, source...)...)
@@ -89,7 +89,7 @@ func (d database) importInto(t *testing.T, name string, source ...string) string
 
 func importDumps(t *testing.T, d database) {
 	for name, options := range map[string]string{"plain": "", "custom": "-Fc", "tar": "-Ft", "packed": "--compress gzip --inserts --clean --if-exists"} {
-		warnings := d.importInto(t, "from_"+name, d.dump(t, options))
+		warnings := importInto(t, d, "from_"+name, dumpOf(t, d, options))
 		if !strings.Contains(warnings, "the objects of legacy") || !strings.Contains(warnings, "privileges are left out") {
 			t.Errorf("%s: got the warnings %q, want the owner and the privileges", name, warnings)
 		}
@@ -97,14 +97,14 @@ func importDumps(t *testing.T, d database) {
 	}
 
 	twin := d.name + "-new"
-	d.createCluster(t, twin, "--import", d.dump(t, "-Fc"))
+	d.createCluster(t, twin, "--import", dumpOf(t, d, "-Fc"))
 	d.client.connect(t, twin)
 	d.expect(t, "20000|", summary)
 	d.b.run(t, 10*time.Minute, "cluster", "delete", twin, "--delete-volumes", "--skip-last-backup")
 }
 
 func refuseBadDumps(t *testing.T, d database) {
-	plain, custom := string(must(os.ReadFile(d.dump(t, "")))), string(must(os.ReadFile(d.dump(t, "-Fc"))))
+	plain, custom := string(must(os.ReadFile(dumpOf(t, d, "")))), string(must(os.ReadFile(dumpOf(t, d, "-Fc"))))
 	d.sql(t, "CREATE DATABASE untouched")
 
 	for content, want := range map[string]string{
@@ -124,28 +124,28 @@ func refuseBadDumps(t *testing.T, d database) {
 	}
 
 	d.expect(t, "schemas|0", `sql -d untouched -c "SELECT 'schemas', count(*) FROM pg_namespace WHERE nspname = 'shop'"`)
-	d.b.refuse(t, "is not empty", "cluster", "import", d.name, d.dump(t, ""))
+	d.b.refuse(t, "is not empty", "cluster", "import", d.name, dumpOf(t, d, ""))
 }
 
 func importServer(t *testing.T, d database) {
-	d.b.refuse(t, "password authentication failed", append([]string{"cluster", "import", d.name, "--database", "untouched"}, d.sourceFlags(t, "wrong")...)...)
+	d.b.refuse(t, "password authentication failed", append([]string{"cluster", "import", d.name, "--database", "untouched"}, sourceFlags(t, d, "wrong")...)...)
 	d.b.refuse(t, "must not have the password", "cluster", "import", d.name, "postgresql://legacy:secret@old.example/old")
 
-	d.importInto(t, "from_server", d.sourceFlags(t, sourcePassword)...)
+	importInto(t, d, "from_server", sourceFlags(t, d, sourcePassword)...)
 	d.expect(t, "20000|order 9999|23|2|20001", "export PGDATABASE=from_server; "+summary)
 }
 
 func followServer(t *testing.T, d database) {
-	node, follow := d.holder(t), append(d.sourceFlags(t, sourcePassword), "--follow")
+	node, follow := d.holder(t), append(sourceFlags(t, d, sourcePassword), "--follow")
 	leftOnSource := psqlAsRoot + `-d old -c "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication" | grep pleiad_import || true`
 
 	d.on(t, node, asSource+"CREATE TABLE keyless (n int); ALTER TABLE keyless OWNER TO legacy\nSQL")
 	d.b.refuse(t, "would refuse to update keyless", append([]string{"cluster", "import", d.name, "--database", "untouched"}, follow...)...)
 	d.on(t, node, asSource+"DROP TABLE keyless\nSQL")
 
-	d.importInto(t, "abandoned", follow...)
+	importInto(t, d, "abandoned", follow...)
 	d.b.run(t, 3*time.Minute, "cluster", "run", d.name, "stop-following")
-	if warnings := d.importInto(t, "followed", follow...); !strings.Contains(warnings, "large objects that are left out: 1") {
+	if warnings := importInto(t, d, "followed", follow...); !strings.Contains(warnings, "large objects that are left out: 1") {
 		t.Errorf("got the warnings %q, want the large object", warnings)
 	}
 	d.repeat(t, "20000", "sql -d followed -c 'SELECT count(*) FROM shop.orders'")

@@ -32,7 +32,7 @@ func TestKinds(t *testing.T) {
 			k := newKindTrial(t, b, folder)
 			k.run(t, []kindStage{
 				{"create", k.create}, {"grow", k.grow}, {"restart and replace", k.serviceVoters}, {"labels", k.passOnLabels},
-				{"lose a voter", k.loseVoter}, {"upgrade", k.upgrade}, {"restore test", k.backUpAndTest},
+				{"lose a voter", k.loseVoter}, {"upgrade", k.upgrade}, {"restore test", func(t *testing.T) { backUpAndTest(t, k) }},
 				{"restore", k.restore},
 				{"shrink", k.shrink}, {"replace the last nodes", k.downgrade}, {"delete", k.delete},
 			})

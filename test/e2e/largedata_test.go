@@ -56,7 +56,7 @@ FROM generate_series(1, 131072) n`)
 		}},
 		slowly("backup", func(t *testing.T) {
 			throttle(t, "output", "oifname != lo tcp sport != 5432", rows*640)
-			d.underWrites(t, func() { backup = d.backUpWithin(t, 30*time.Minute) })
+			d.underWrites(t, func() { backup = backUpWithin(t, d, 30*time.Minute) })
 		}),
 		slowly("restore", func(t *testing.T) {
 			throttle(t, "input", "iifname != lo tcp dport != 5432", rows*640)
@@ -76,7 +76,7 @@ FROM generate_series(1, 131072) n`)
 	})
 }
 
-func (d database) backUpWithin(t *testing.T, timeout time.Duration) model.ClusterBackup {
+func backUpWithin(t *testing.T, d database, timeout time.Duration) model.ClusterBackup {
 	t.Helper()
 	d.b.run(t, timeout, "cluster", "backup", "create", d.name, "--name", "large")
 	return get[model.ClusterBackup](t, d.b, "cluster", "backup", "show", "large")

@@ -28,7 +28,7 @@ func TestRestoreTests(t *testing.T) {
 }
 
 // backUpAndTest is a stage of the conformance test.
-func (k *kindTrial) backUpAndTest(t *testing.T) {
+func backUpAndTest(t *testing.T, k *kindTrial) {
 	if k.kind.Has(model.FeatureRestoreTests) {
 		k.b.run(t, 15*time.Minute, "cluster", "backup", "create", k.name)
 		k.testRestore(t)
@@ -41,7 +41,7 @@ func (k *kindTrial) testRestore(t *testing.T) {
 }
 
 // failRestoreTest returns once no node has files of the test.
-func (d database) failRestoreTest(t *testing.T, want string) {
+func failRestoreTest(t *testing.T, d database, want string) {
 	t.Helper()
 	_, cause, err := d.b.try(t, 10*time.Minute, "cluster", "backup", "test", d.name)
 	if err == nil || !strings.Contains(cause, want) {
@@ -73,7 +73,7 @@ func passRestoreTest(t *testing.T, d database) {
 
 func testWithoutRoom(t *testing.T, d database) {
 	d.onAll(t, "fallocate --length 350M /data/ballast && sync -f /data")
-	d.failRestoreTest(t, "not tested: the data disk has no room")
+	failRestoreTest(t, d, "not tested: the data disk has no room")
 	d.b.run(t, time.Minute, "cluster", "check", d.name)
 
 	d.onAll(t, "rm /data/ballast && sync -f /data")
@@ -114,7 +114,7 @@ func testGap(t *testing.T, d database) {
 	d.client.write(t, "later")
 	d.awaitSaved(t)
 	check(t, os.Remove(must(filepath.Glob(filepath.Join(d.b.dir, "server/backups/changes/*", backup.LogID, "*-"+lost)))[0]))
-	d.failRestoreTest(t, "have a gap")
+	failRestoreTest(t, d, "have a gap")
 
 	d.backUp(t)
 	d.testRestore(t)
@@ -128,7 +128,7 @@ func testWhileFilling(t *testing.T, d database) {
 	d.sql(t, "DROP TABLE large")
 	d.onAll(t, psqlAsRoot+"-c CHECKPOINT && fallocate --length 100M /data/ballast && sync -f /data")
 
-	d.underWrites(t, func() { d.failRestoreTest(t, "not tested: the data disk has no room") })
+	d.underWrites(t, func() { failRestoreTest(t, d, "not tested: the data disk has no room") })
 	d.onAll(t, "rm /data/ballast")
 	d.backUp(t)
 	d.testRestore(t)

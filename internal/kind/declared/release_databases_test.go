@@ -33,7 +33,6 @@ var databases = []database{
 		"reload":       "Patroni, PgBouncer and HAProxy keep their connections",
 		"save":         "a running backup keeps its step, and later ones drop their slot",
 		"init":         "a founder keeps its step",
-		"settings":     "a node keeps its step until a user changes a value",
 		"serve":        "a node that has served keeps its step",
 		"drain":        "it does nothing if the primary has already changed",
 		"unpack":       "it leaves the running database alone",
@@ -42,13 +41,12 @@ var databases = []database{
 		"revive":       "a survivor that serves keeps its step, and the script is safe to repeat",
 	}},
 	{folder: "valkey", changed: map[string]string{"evictionPolicy": "allkeys-lru"}, mended: map[string]string{
-		"save":     "a running backup keeps its step, and later ones write a mark only once a user has asked for tests",
-		"files":    "writers may run more commands, and only a later change of the settings reads the parameters",
-		"reload":   "it loads the users again, as for each login",
-		"settings": "a node keeps its step until a user changes a value",
-		"unpack":   "it leaves the running server alone",
-		"load":     "only its timeout differs, and the script is safe to repeat",
-		"revive":   "only its timeout differs, and the script is safe to repeat",
+		"save":   "a running backup keeps its step, and later ones write a mark only once a user has asked for tests",
+		"files":  "writers may run more commands, and only a later change of the settings reads the parameters",
+		"reload": "it loads the users again, as for each login",
+		"unpack": "it leaves the running server alone",
+		"load":   "only its timeout differs, and the script is safe to repeat",
+		"revive": "only its timeout differs, and the script is safe to repeat",
 	}},
 }
 

@@ -14,21 +14,21 @@ extract() {
 # pg_combinebackup opens the sources of a file before it creates the file. Deleting them then saves
 # the room for a further copy of the database.
 combine() {
-  mv $new $work/increment
-  extract "$PLEIAD_BACKUP_BASE" $work/full
-  as_postgres $bin/pg_combinebackup --no-manifest --no-sync --output $new $work/full $work/increment &
+  mv "$new" "$work/increment"
+  extract "$PLEIAD_BACKUP_BASE" "$work/full"
+  as_postgres "$bin/pg_combinebackup" --no-manifest --no-sync --output "$new" "$work/full" "$work/increment" &
   while kill -0 $! 2>/dev/null; do
-    find $new/base -type f -printf "$work/full/base/%P\n$work/increment/base/%P\n" 2>/dev/null | xargs rm -f || true
+    find "$new/base" -type f -printf "$work/full/base/%P\n$work/increment/base/%P\n" 2>/dev/null | xargs rm -f || true
     sleep 0.2
   done
   wait $!
-  rm -r $work/full $work/increment
+  rm -r "$work/full" "$work/increment"
 }
 
 fetch() {
-  rm -rf $work
-  install -d -o postgres -g postgres -m 700 $work
-  extract "$PLEIAD_BACKUP_ID" $new
-  if grep -q '^INCREMENTAL FROM' $new/backup_label; then combine; fi
-  rm -f $new/patroni.dynamic.json $new/backup_manifest
+  rm -rf "$work"
+  install -d -o postgres -g postgres -m 700 "$work"
+  extract "$PLEIAD_BACKUP_ID" "$new"
+  if grep -q '^INCREMENTAL FROM' "$new/backup_label"; then combine; fi
+  rm -f "$new/patroni.dynamic.json" "$new/backup_manifest"
 }

@@ -24,7 +24,7 @@ on_target() {
 }
 
 # restricted makes psql refuse its own commands in what follows, such as one that starts a shell.
-restricted() { echo "\\restrict $(head -c 16 /dev/urandom | md5sum | cut -c 1-32)"; }
+restricted() { printf '\\restrict %s\n' "$(head -c 16 /dev/urandom | md5sum | cut -c 1-32)"; }
 
 # find_feed sets database, address and password for an import that follows its source.
 find_feed() {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/cluster/backuproom"
 	"github.com/pleiad/pleiad/internal/control/cluster/contents"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
@@ -165,7 +166,7 @@ func (s *Service) reserve(ctx context.Context, nodeID string, incoming model.Clu
 	}
 	others := slices.DeleteFunc(slices.Clone(all), func(b *model.ClusterBackup) bool { return b.ID == incoming.ID || b.BucketID != incoming.BucketID })
 	incoming.Size = size
-	displaced, cause := makeRoom(&incoming, others, limit)
+	displaced, cause := backuproom.Make(&incoming, others, limit)
 	if cause != nil {
 		return nil, errors.Join(cause, s.Update(ctx, func(tx *store.Tx) error { return s.fail(tx, incoming.ID, cause) }))
 	}
@@ -182,4 +183,14 @@ func assigned(r store.Reader, nodeID, id string) (*model.ClusterBackup, error) {
 		return nil, model.Errorf(model.CodeAccessForbidden, "node %s is not taking backup %q", nodeID, model.Clip(id))
 	}
 	return store.ClusterBackups.Get(r, id)
+}
+
+// Limit implements admission.Backups.
+func (c *Core) Limit() (bytes int64, advice string, err error) {
+	id, err := c.Buckets.CurrentID()
+	if err != nil {
+		return 0, "", err
+	}
+	bytes, err = c.Buckets.Limit(id)
+	return bytes, buckets.LimitAdvice(id), err
 }

@@ -167,7 +167,9 @@ func (r Reconciler) end(ctx context.Context, w *reconcile.Writer, cl *model.Clus
 }
 
 // change updates a cluster, unless a test has begun or ended since it was read.
-func (r Reconciler) change(ctx context.Context, w *reconcile.Writer, cl *model.Cluster, update func(*store.Tx, *model.Cluster) error) error {
+func (r Reconciler) change(
+	ctx context.Context, w *reconcile.Writer, cl *model.Cluster, update func(*store.Tx, *model.Cluster) error,
+) error {
 	return w.Update(ctx, func(tx *store.Tx) error {
 		now, err := store.Clusters.Get(tx, cl.ID)
 		if err != nil || now.RestoreTests != cl.RestoreTests || (now.RestoreTest == nil) != (cl.RestoreTest == nil) {

@@ -123,7 +123,8 @@ func newest(r store.Reader, cl *model.Cluster) (*model.ClusterBackup, error) {
 		return nil, err
 	}
 
-	all = slices.DeleteFunc(slices.Clone(all), func(b *model.ClusterBackup) bool { return b.State != model.StateReady || b.SupersededBy.Time != 0 })
+	isUnfit := func(b *model.ClusterBackup) bool { return b.State != model.StateReady || b.SupersededBy.Time != 0 }
+	all = slices.DeleteFunc(slices.Clone(all), isUnfit)
 	if len(all) == 0 {
 		return nil, model.Errorf(model.CodeBackupNotFound, "cluster %s has no backup of its present data", cl.Name).
 			WithAction("run 'pleiad cluster backup create %s'", cl.Name)

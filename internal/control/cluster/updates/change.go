@@ -67,7 +67,8 @@ func (c *change) setSettings(values map[string]string) error {
 		}
 
 		c.after.Settings[name] = value
-		if storesNoDefault := c.kind.Has(model.FeatureAdvancedSettings) || c.kind.Parameter(name) != nil; value == s.Default && storesNoDefault {
+		storesNoDefault := c.kind.Has(model.FeatureAdvancedSettings) || c.kind.Parameter(name) != nil
+		if value == s.Default && storesNoDefault {
 			delete(c.after.Settings, name)
 		}
 		c.note(name, was, value)

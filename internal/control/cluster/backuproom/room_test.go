@@ -1,7 +1,6 @@
-package backups
+package backuproom
 
 import (
-	"cmp"
 	"strings"
 	"testing"
 
@@ -48,7 +47,7 @@ func TestMakeRoom(t *testing.T) {
 			stored = append(stored, named(id, each))
 		}
 		var got []string
-		dropped, err := makeRoom(tt.incoming, stored, limit)
+		dropped, err := Make(tt.incoming, stored, limit)
 		if err != nil {
 			got = append(got, "refused")
 		}
@@ -57,32 +56,6 @@ func TestMakeRoom(t *testing.T) {
 		}
 		if strings.Join(got, " ") != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
-		}
-	}
-}
-
-func TestChooseBase(t *testing.T) {
-	type facts struct {
-		cluster      *model.Cluster
-		next, newest *model.ClusterBackup
-	}
-	for name, tt := range map[string]struct {
-		change func(facts)
-		want   string
-	}{
-		"a scheduled backup":       {func(facts) {}, "a1+"},
-		"a manual backup":          {func(f facts) { f.next.Scheduled = false }, "a2+!"},
-		"the last one failed":      {func(f facts) { f.cluster.Conditions[0].Status = "False" }, ""},
-		"the log is new":           {func(f facts) { f.next.LogID = "new" }, ""},
-		"the base is old":          {func(f facts) { f.next.CreatedTime = maxBaseAge.Milliseconds() }, ""},
-		"the base would be pruned": {func(f facts) { f.cluster.BackupSchedule.Keep = 2 }, ""},
-		"increments have grown":    {func(f facts) { f.newest.Size = 6 }, ""},
-	} {
-		f := facts{&model.Cluster{Conditions: []model.Condition{{Type: model.ConditionBackedUp, Status: "True"}}}, named("a9+", 0), named("a3+<a1+", 5)}
-		tt.change(f)
-		got := cmp.Or(chooseBase(f.cluster, f.next, []*model.ClusterBackup{f.newest, named("a2+!", 10), named("a1+", 10)}), &model.ClusterBackup{})
-		if got.ID != tt.want {
-			t.Errorf("%s: got the base %q, want %q", name, got.ID, tt.want)
 		}
 	}
 }

@@ -1,4 +1,5 @@
-package backups
+// Package backuproom decides which backups of a project make way for a new one.
+package backuproom
 
 import (
 	"cmp"
@@ -8,14 +9,14 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// makeRoom returns the scheduled backups that must go so that a new one fits among the others of its
+// Make returns the scheduled backups that must go so that a new one fits among the others of its
 // project. The cluster whose scheduled backups take the most space gives up its oldest first. Every
 // cluster keeps its newest one, unless the new backup takes its place.
 //
 // Manual backups get only half of the limit, because contributors, who cannot delete them, could
 // otherwise leave no room for scheduled ones. If the project has change logs, older backups leave
 // them a quarter.
-func makeRoom(b *model.ClusterBackup, others []*model.ClusterBackup, limit int64) ([]*model.ClusterBackup, *model.Error) {
+func Make(b *model.ClusterBackup, others []*model.ClusterBackup, limit int64) ([]*model.ClusterBackup, *model.Error) {
 	u := usage{shares: map[string]int64{b.ClusterID: min(b.Size, limit)}, increments: map[string]int{b.BaseID: 1}}
 	for _, o := range others {
 		u.add(o, 1)
@@ -89,14 +90,4 @@ func splitScheduled(all []*model.ClusterBackup) (older []*model.ClusterBackup, n
 		newest[b.ClusterID] = b
 	}
 	return older, newest
-}
-
-// Limit implements admission.Backups.
-func (c *Core) Limit() (bytes int64, advice string, err error) {
-	id, err := c.Buckets.CurrentID()
-	if err != nil {
-		return 0, "", err
-	}
-	bytes, err = c.Buckets.Limit(id)
-	return bytes, buckets.LimitAdvice(id), err
 }
