@@ -14,7 +14,7 @@ import (
 // verbs are the words that a command's description may start with. A description is an
 // imperative verb and its object: "Suspend a VM".
 var verbs = strings.Fields(`Add Assign Attach Back Build Cancel Change Check Choose Configure Create Delete Detach Disable Drain Eject
-	Enable End Enlarge Evacuate Evaluate Follow Get Grant Insert List Log Manage Pause Print Refresh
+	Enable End Enlarge Evacuate Evaluate Follow Get Grant Import Insert List Log Manage Pause Print Refresh
 	Refuse Register Remove Rename Replace Restart Restore Resume Revoke Run Search Send Serve Set Show Shut
 	Start Stop Suspend Take Upgrade Upload Wait Write`)
 

@@ -13,7 +13,7 @@ import (
 
 func backupTest(s *session) *cobra.Command {
 	var noWait bool
-	c := clusters.objectCommand(s, "test", "Test whether a cluster's newest backup can be restored", nil)
+	c := clusters.objectCommand(s, "test", "Check that a cluster's newest backup can be restored", nil)
 	c.Use, c.Example = "test CLUSTER", "  pleiad cluster backup test db"
 	c.Long = `Restore the newest backup and its change log on one of the cluster's nodes, away from the live data,
 and check the result. The cluster keeps working. 'pleiad cluster backup schedule' says how often Pleiad does that by itself.`

@@ -26,7 +26,7 @@ type importFlags struct {
 
 func clusterImport(s *session) *cobra.Command {
 	var f importFlags
-	c := clusters.objectCommand(s, "import", "Load a dump, or copy a running server, into an empty database", nil)
+	c := clusters.objectCommand(s, "import", "Import a dump or a running server into an empty database", nil)
 	c.Use, c.Args = "import ID|NAME FILE|URL", args(2, 2)
 	c.Long = `Load a file, or copy a server to which a node of the cluster then connects. Pleiad first rehearses
 the import, and lists what cannot be carried over. An import that fails changes nothing.`
@@ -47,7 +47,7 @@ the import, and lists what cannot be carried over. An import that fails changes 
 
 	set := c.Flags()
 	set.StringVar(&f.passwordFile, "password-file", "", "read the server's password from `FILE`")
-	set.StringVar(&f.spec.Database, "database", "", "`NAME` of the database that gets the data (default: that of 'pleiad cluster env')")
+	set.StringVar(&f.spec.Database, "database", "", "`NAME` of the database that gets the data (default: that of 'pleiad cluster env CLUSTER')")
 	set.BoolVar(&f.spec.Follow, "follow", false, "keep applying the server's changes, until 'pleiad cluster run CLUSTER cut-over'")
 	set.BoolVar(&f.dryRun, "dry-run", false, "only rehearse, and list what cannot be carried over")
 	noWaitFlag(c, &f.noWait)
