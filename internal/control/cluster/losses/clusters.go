@@ -106,7 +106,17 @@ func mustGo(cl *model.Cluster, v *model.VM) bool {
 	isAbandoned := cl.Recovery != nil && slices.Contains(cl.Recovery.Abandoned, v.ID)
 	isOutdated := v.SourceImageID != cl.ImageID && !cl.UpgradeCanceled || cl.ChangesFlavorOf(v)
 	upgradeFollows := cl.UpgradeCheck != nil && cl.UpgradeCheck.Spec.Start
-	return !isWanted(cl, v) || isRetired || isAbandoned || isOutdated || upgradeFollows
+	return !isWanted(cl, v) || isRetired || isAbandoned || isOutdated || upgradeFollows || losesNewFlavor(cl, v)
+}
+
+// losesNewFlavor reports whether a restore or a recovery will roll back the update that has given a node its flavor.
+func losesNewFlavor(cl *model.Cluster, v *model.VM) bool {
+	if cl.Update == nil || cl.Restore == nil && cl.Recovery == nil {
+		return false
+	}
+
+	previous, isChanged := cl.Update.Flavors[v.Pool]
+	return isChanged && v.Flavor != previous
 }
 
 func isWanted(cl *model.Cluster, v *model.VM) bool {
