@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"github.com/pleiad/pleiad/nodeimage/internal/kindrecipe"
 	"github.com/pleiad/pleiad/nodeimage/internal/source"
 )
 
@@ -37,6 +38,16 @@ type installed struct {
 	entry entry
 }
 
+// newestOf returns the highest version of the packages in a recipe's versionFrom, or "".
+func (s installed) newestOf(r *kindrecipe.Recipe) (newest string) {
+	for _, p := range r.Packages {
+		if version := imageVersionOf(s.Versions[p.Name]); r.GivesVersion(p) && semver.Compare(version, newest) > 0 {
+			newest = version
+		}
+	}
+	return newest
+}
+
 // folderBuilder is a running build of a kind's folder.
 type folderBuilder struct {
 	*builder
@@ -55,7 +66,7 @@ func (b folderBuilder) run(ctx context.Context) (Result, error) {
 		return Result{}, err
 	}
 	if b.options.Version == "" {
-		b.release.version = cmp.Or(imageVersionOf(system.Versions[f.VersionFrom]), b.release.version)
+		b.release.version = cmp.Or(system.newestOf(f.Recipe), b.release.version)
 	}
 	if err := b.compileAgent(ctx); err != nil {
 		return Result{}, err
@@ -149,7 +160,7 @@ func (b folderBuilder) addPackages(ctx context.Context, base entry, sources []so
 		switch version := upstreamVersion(system.Versions[p.Name]); {
 		case p.Component != "":
 			f.components[p.Component] = version
-		case i < listedPackages && version != "" && f.components[p.Name] == "": // a virtual package has no version
+		case (i < listedPackages || f.GivesVersion(p)) && version != "" && f.components[p.Name] == "": // a virtual package has no version
 			f.components[p.Name] = version
 		}
 	}

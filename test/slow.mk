@@ -257,6 +257,14 @@ test-server-upgrade: core-image ## upgrade the last release's server under runni
 	@hack/install image run lxd test
 	$(E2E) -run '$(or $(RUN),TestServerUpgrade)'
 
+.PHONY: test-major-upgrade
+test-major-upgrade: E2E_IMAGE = $(CORE_IMAGE)
+test-major-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
+test-major-upgrade: core-image ## upgrade real clusters from PostgreSQL 17 to 18, one of them from v0.6.0
+	@hack/install image run lxd test postgresql-18
+	$(call kind_images,kinds/postgresql)
+	$(E2E) -run '$(or $(RUN),TestMajorUpgrade)' -databases
+
 .PHONY: conformance-kubernetes
 # A part gets a new cluster, because a run leaves out the tests that its cluster has passed.
 conformance-kubernetes: export CLUSTER ?= $(if $(PART),conformance,demo)

@@ -149,6 +149,16 @@ targets:
         paths: +folder +data kinds/{mends,postgresql/} test/e2e/{mend,history}_
         with: {RUN: TestServerUpgradeMendsHistories}
 
+  - target: test-major-upgrade
+    shows: PostgreSQL goes from 17 to 18, also in a cluster of v0.6.0, and stays at 17 if that fails
+    protects: upgrades
+    days: 21
+    waits: true
+    paths: +folder kinds/postgresql/ internal/control/cluster/conversions/ test/e2e/majorupgrade_
+    parts:
+      - {name: release, minutes: 20, with: {RUN: TestMajorUpgradeOfRelease}}
+      - {name: alone, minutes: 12, with: {RUN: TestMajorUpgradeAlone}}
+
   - target: test-upgrade
     shows: add-ons, Kubernetes v1.36 under load, and Swarm, Nomad, Valkey and Spark on Debian 12 are upgraded
     protects: upgrades

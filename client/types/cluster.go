@@ -36,7 +36,8 @@ type Cluster struct {
 	State     ClusterState `json:"state"`
 	ProjectID string       `json:"projectId"`
 	ImageID   string       `json:"imageId"`
-	Version   string       `json:"version"`
+	// Version of its image, or an earlier one until an upgrade has converted the data.
+	Version string `json:"version"`
 	// Whether the cluster is waiting in a warm pool.
 	Warm bool `json:"warm,omitempty"`
 	// Name that the cluster had in a warm pool. The names of its nodes start with it.

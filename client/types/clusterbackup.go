@@ -49,8 +49,8 @@ type ClusterBackup struct {
 	DataDiskGB int `json:"dataDiskGb,omitempty"`
 	// What else a copy inherits. Backups of v0.6.0 and earlier do not have it.
 	Original *ClusterOriginal `json:"original,omitempty"`
-	// Set if it is the last backup before its cluster was deleted or restored. It counts as scheduled.
-	// Values: deletion, restore.
+	// Set if it is the last backup before a deletion, a restore or a major upgrade. It counts as scheduled.
+	// Values: deletion, restore, upgrade.
 	Precedes string `json:"precedes,omitempty"`
 	// Refuse to delete the backup.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`

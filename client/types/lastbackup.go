@@ -20,6 +20,7 @@ const CodeNoLastBackup Code = "NoLastBackup"
 const (
 	PrecedesDeletion = "deletion"
 	PrecedesRestore  = "restore"
+	PrecedesUpgrade  = "upgrade"
 )
 
 // ClusterDeleteOptions say how to delete a cluster.

@@ -33,6 +33,9 @@ while it is replaced.
 In a READY Kubernetes cluster, the command first looks for APIs in use that the new version
 removes, and for disruption budgets that would block a drain.
 
+An image with a later major version of PostgreSQL also converts the data, after a rehearsal and
+a backup. The database is down for that. If it fails, the cluster keeps its version.
+
 The hosts need room for one additional node. The project's quota does not.`
 	c.Example += " --image-id kubernetes-v1.37.1"
 	c.Flags().StringVarP(&f.image, "image-id", "i", "", "`ID|NAME` of the new node image")

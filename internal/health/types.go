@@ -95,7 +95,8 @@ var Types = []Type{
 	},
 	{
 		Name: "UpToDate", Of: "cluster", IsNote: true,
-		Meaning: "Nodes are from [an earlier release](../operate/upgrade.md#nodes-of-an-earlier-release) (`OlderNodes`), or a change of version was canceled (`UpgradeCanceled`).",
+		Meaning: "Nodes are from [an earlier release](../operate/upgrade.md#nodes-of-an-earlier-release) (`OlderNodes`), a change of version was canceled (`UpgradeCanceled`), " +
+			"or a [major upgrade](../use/major-upgrades.md) has ended before its conversion (`NotConverted`).",
 		Action:  "run 'pleiad cluster change-version CLUSTER' with a current image when it suits you",
 	},
 	{
@@ -137,7 +138,7 @@ var Types = []Type{
 	},
 	{
 		Name: model.ConditionBackedUp, Of: "cluster",
-		Meaning: "The last [backup](../use/backups.md) failed, a scheduled one is overdue, none has been taken since a restore or a recovery, or a lost control plane cannot be rebuilt.",
+		Meaning: "The last [backup](../use/backups.md) failed, a scheduled one is overdue, none has been taken since a restore, a recovery or a major upgrade, or a lost control plane cannot be rebuilt.",
 		Action:  "remove the cause, and " + actionBackUp,
 	},
 	{

@@ -247,7 +247,10 @@ type Decision struct {
 	Untried []string
 	// Holders are the nodes that have served the cluster's present data from their data disks.
 	Holders []Holder
-	Ready   bool
+	// Conversion reports on the present stage of Cluster.Conversion, if the nodes work on it. An error means
+	// that the cluster works with its data as it was.
+	Conversion Progress
+	Ready      bool
 	// Failed is the first reason why the cluster's task cannot continue without help.
 	Failed *model.Error
 }

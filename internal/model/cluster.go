@@ -53,7 +53,7 @@ type Cluster struct {
 	State     ClusterState `json:"state"`
 	ProjectID string       `json:"projectId"`
 	ImageID   string       `json:"imageId"`
-	Version   string       `json:"version" example:"v1.37.1"`
+	Version   string       `json:"version" example:"v1.37.1" doc:"Version of its image, or an earlier one until an upgrade has converted the data."`
 
 	Warm     bool   `json:"warm,omitempty" doc:"Whether the cluster is waiting in a warm pool."`
 	WarmName string `json:"warmName,omitempty" doc:"Name that the cluster had in a warm pool. The names of its nodes start with it."`
@@ -121,6 +121,8 @@ type Cluster struct {
 	Update         *RunningUpdate   `json:"runningUpdate,omitempty" client:"-"`
 	Action         *RunningAction   `json:"runningAction,omitempty" client:"-"`
 	Restart        *RunningRestart  `json:"runningRestart,omitempty" client:"-"`
+
+	Conversion *RunningConversion `json:"runningConversion,omitempty" client:"-"`
 
 	RestoreTests RestoreTests        `json:"restoreTests,omitzero"`
 	RestoreTest  *RunningRestoreTest `json:"runningRestoreTest,omitempty" client:"-"`

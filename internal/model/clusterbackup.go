@@ -50,7 +50,7 @@ type ClusterBackup struct {
 	DataDiskGB int               `json:"dataDiskGb,omitempty" doc:"Size of its data disks, unless they had the size that the type gives each role."`
 	Original   *ClusterOriginal  `json:"original,omitempty" doc:"What else a copy inherits. Backups of v0.6.0 and earlier do not have it."`
 
-	Precedes           string `json:"precedes,omitempty" enum:"deletion,restore" doc:"Set if it is the last backup before its cluster was deleted or restored. It counts as scheduled."`
+	Precedes           string `json:"precedes,omitempty" enum:"deletion,restore,upgrade" doc:"Set if it is the last backup before a deletion, a restore or a major upgrade. It counts as scheduled."`
 	DeletionProtection bool   `json:"deletionProtection,omitempty" doc:"Refuse to delete the backup."`
 
 	Format       string `json:"format,omitempty" doc:"Extension for the name of its file, if the type states one." example:"tar.zst"`

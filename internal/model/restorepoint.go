@@ -3,15 +3,16 @@ package model
 // StepFirstBackup is the step in which a restore or a recovery waits for the backup that starts its new change log.
 const StepFirstBackup = "FIRST_BACKUP"
 
-// These are the reasons of ConditionBackedUp from a restore or a recovery until the next backup.
+// These are the reasons of ConditionBackedUp from a restore, a recovery or a stage of a major upgrade until the next backup.
 const (
 	ReasonRestored  = "Restored"
 	ReasonRecovered = "Recovered"
+	ReasonUpgrading = "Upgrading"
 )
 
-// AwaitsFirstBackup reports whether the condition says that no backup has been tried since a restore or a recovery.
+// AwaitsFirstBackup reports whether the condition says that no backup has been tried since one of these events.
 func (c Condition) AwaitsFirstBackup() bool {
-	return c.Type == ConditionBackedUp && (c.Reason == ReasonRestored || c.Reason == ReasonRecovered)
+	return c.Type == ConditionBackedUp && (c.Reason == ReasonRestored || c.Reason == ReasonRecovered || c.Reason == ReasonUpgrading)
 }
 
 // OptionUndoTime is the key in Step.Options of the time to which a further restore must go to undo this one.

@@ -6,7 +6,7 @@ title: PostgreSQL
 description: A relational database with replicas and automatic failover.
 endpoint: {scheme: postgresql, port: 5432, readPort: 5433, check: scripts/is-primary.sh}
 secrets: {users: ca, replicator: password, rewinder: password}
-versions: {upgrade: minor, downgrade: minor} # each major release has its own format of files
+versions: {upgrade: minor, downgrade: minor, programs: postgresql-*} # each major release has its own format of files; see convert
 backups: {format: tar.zst, changeLog: true, incremental: true}
 words: {server: the database}
 
@@ -181,6 +181,8 @@ roles:
     beforeTest: {run: scripts/before-test.sh, timeout: 600}
     testRestore: {run: scripts/test-restore.sh, timeout: 43200}
     restore: {run: scripts/restore.sh, timeout: 3600}
+    rehearse: {run: scripts/rehearse.sh, timeout: 86400}
+    convert: {run: scripts/convert.sh, timeout: 86400}
   - name: replica
     description: Serves reads, and never becomes the primary.
     group: workers

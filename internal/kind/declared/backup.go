@@ -103,23 +103,23 @@ func (p *planner) restoreSteps(n *node, in scope) []plan.Step {
 	return []plan.Step{fetch, run(r.Restore, stepLoad, "Load the backup"), reconfigure}
 }
 
-// restoring reports whether the leader has yet to finish a restore. Services may stop for that, so
+// restoring reports whether the leader has yet to finish a restore or a conversion. Services may stop for that, so
 // nodes are not observed meanwhile: a remedy or another leader would disturb it.
 func (c *cluster) restoring() bool {
 	running, leader := c.View.Cluster.Restore, c.Control.Leader
 	if running == nil || leader == nil {
-		return running != nil
+		return running != nil || isConverting(c.View.Cluster)
 	}
 	return !leader.Did(stepReconfigure) || nodestate.Variable(leader.Told(stepReconfigure), restoreVariable) != fmt.Sprint(running.StartedTime)
 }
 
-// restoredSteps wait until a member works with the restored data.
+// restoredSteps wait until a member works with the restored or converted data.
 func (p *planner) restoredSteps(n *node, in scope) []plan.Step {
-	running := p.View.Cluster.Restore
-	if running == nil || p.restoring() || !n.Member {
+	step := restoredStep(p.View.Cluster)
+	if step == "" || p.restoring() || !n.Member {
 		return nil
 	}
-	return p.roleOf(n).serveSteps(in, restoredStep(running.StartedTime))
+	return p.roleOf(n).serveSteps(in, step)
 }
 
 // pinned returns the version of a step that a node has done while a variable had the same value, so

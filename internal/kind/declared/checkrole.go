@@ -97,6 +97,8 @@ func (l *loader) checkRole(path string, r *role) {
 		{r.Unpack != nil && (r.Backup == nil || !l.kind.spec.streams()), "unpack", "this script reads a streamed backup; add backup, restore and backups.format"},
 		{r.TestRestore != nil && (r.Unpack == nil || r.Disk == nil), "testRestore", "this script restores a streamed backup onto the data disk; add unpack and disk"},
 		{r.BeforeTest != nil && r.TestRestore == nil, "beforeTest", "add testRestore, or remove the script"},
+		{(r.Rehearse == nil) != (r.Convert == nil), "convert", "a role has both rehearse and convert, or neither"},
+		{r.Convert != nil && (r.Backup == nil || r.Disk == nil), "convert", "this script changes a data disk after a backup; add disk and backup"},
 		{r.canReset() && r.Disk == nil, "symptoms", "the remedy reset sets the files of a data disk aside; add disk, or choose another remedy"},
 		{r.Space != nil && r.Disk == nil, "space", "this script is about a data disk; add disk, or remove the script"},
 		{r.Missing != nil && r.PutBack == nil, "missing", "add putBack, which brings back what this script prints"},

@@ -26,7 +26,7 @@ func (k *Kind) Decide(v kind.View) kind.Decision {
 	lifecycle.Retire(c.Cluster, &d, true)
 	s := reporter{c}
 	c.Report(&d, lifecycle.Status{Progress: s.progress(issued), Conditions: append(s.conditions(), egress...)})
-	d.Holders = holders(c)
+	d.Holders, d.Conversion = holders(c), conversionProgress(c)
 	s.noteEndpoint(&d)
 	s.publishReadEndpoint(&d)
 	c.rollout.report(&d)

@@ -22,6 +22,9 @@ const (
 func readFolder(dir string) map[string]string {
 	files, folder := map[string]string{}, os.DirFS(dir)
 	err := fs.WalkDir(folder, ".", func(name string, d fs.DirEntry, err error) error {
+		if name == "files" { // they go into the image, and not into its definition
+			return fs.SkipDir
+		}
 		if err != nil || d.IsDir() {
 			return err
 		}

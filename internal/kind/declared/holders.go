@@ -5,6 +5,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // holders returns the nodes whose data disks have the cluster's present data. The plans must be set first.
@@ -24,18 +25,22 @@ func holders(c *cluster) (all []kind.Holder) {
 	return all
 }
 
-// hasRestoredData reports whether a node has caught up with the running restore, if there is one.
+// hasRestoredData reports whether a node has caught up with the running restore or conversion, if there is one.
 func hasRestoredData(c *cluster, n *node) bool {
-	running := c.View.Cluster.Restore
-	if running == nil {
-		return true
-	}
-
-	step := restoredStep(running.StartedTime)
-	return n.Wanted && (n.Done(step) || !n.Planned(step))
+	step := restoredStep(c.View.Cluster)
+	return step == "" || n.Wanted && (n.Done(step) || !n.Planned(step))
 }
 
-func restoredStep(started int64) string { return fmt.Sprint("restored/", started) }
+// restoredStep returns the id of the step that waits until a node has the cluster's new data, or "" if there is none.
+func restoredStep(c *model.Cluster) string {
+	switch {
+	case c.Restore != nil:
+		return fmt.Sprint("restored/", c.Restore.StartedTime)
+	case c.ActiveConversion().Is(model.ConversionCopying):
+		return fmt.Sprint("restored/", c.Conversion.Since)
+	}
+	return ""
+}
 
 // mayStartOver reports whether the wanted nodes of a group can found it again without losing data.
 func mayStartOver(r *role, wanted nodeList) bool {

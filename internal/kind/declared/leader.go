@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp/syntax"
+	"slices"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
@@ -28,7 +29,7 @@ func (p *planner) leaderSteps(n *node, in scope) (steps []plan.Step) {
 		steps = append(steps, r.Configure.step(in, stepConfigure, "Configure "+r.kind.spec.Words.Cluster))
 	}
 	if g == p.Control {
-		steps = append(steps, p.restoreSteps(n, in)...)
+		steps = slices.Concat(steps, p.restoreSteps(n, in), convertSteps(p.cluster, n))
 	}
 	if r.Invite != nil {
 		steps = append(steps, nodestate.InLane(nodestate.LaneMembership, p.invitationStep(r, in, wanted))...)

@@ -15,7 +15,7 @@ var (
 	// observing matches the scripts that report through their output, and so must go on after a failure.
 	observing     = regexp.MustCompile(`\.(check|survey|duty|metrics|missing|review)$`)
 	aboutBackup   = regexp.MustCompile(`\.(backup|unpack|restore|beforeTest|testRestore)$`)
-	aboutRecovery = regexp.MustCompile(`\.revive$`)
+	aboutRecovery = regexp.MustCompile(`\.(revive|rehearse|convert)$`)
 )
 
 func (l *linter) script(s *script) {

@@ -38,6 +38,7 @@ func (c *cluster) setPlans() []model.Condition {
 	conditions := p.rollOutEgress()
 	p.protect()
 	appendAction(c)
+	appendRehearsal(c)
 	p.resetDamaged()
 	p.Mend(p.remedy)
 	p.appendBackup()

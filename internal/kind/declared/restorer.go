@@ -76,7 +76,7 @@ func (r restorer) PlanRestore(v kind.View, b *model.ClusterBackup, _ kind.Origin
 
 // checkBackup accepts a backup of a version from which the cluster could change to its own.
 func (r restorer) checkBackup(v kind.View, b *model.ClusterBackup) error {
-	if requiredSeries(release{version: b.Version}, release{v.Image.Version, r.kind.spec.Versions}) != "" {
+	if requiredSeries(release{version: b.Version}, release{r.dataVersion(v.Cluster, v.Image), r.kind.spec.Versions}) != "" {
 		return model.Errorf(model.CodeInvalidEntity, "backupId: backup %s has version %s, whose data %s may not support", b.Name, b.Version, v.Cluster.Version).
 			WithAction("restore it into a new cluster of version %s", b.Version)
 	}

@@ -166,6 +166,10 @@ type hooks struct {
 	BeforeTest  *script `yaml:"beforeTest"`
 	TestRestore *script `yaml:"testRestore"`
 
+	// The leader of the control plane runs these to bring the data of an earlier version to that of the image.
+	Rehearse *script `yaml:"rehearse"`
+	Convert  *script `yaml:"convert"`
+
 	// A leader runs these to remove a node of the role.
 	Drain  *script `yaml:"drain"`
 	Demote *script `yaml:"demote"`

@@ -22,7 +22,7 @@ const (
 func (k *Kind) Validate(c *model.Cluster, image *model.NodeImage) error {
 	v := validator{k, c}
 	return cmp.Or(v.features(), nodespec.ValidateWorkers(c), v.counts(), v.pools(), nodespec.ValidateGroups(c, k.control().Name),
-		nodespec.ValidateImage(c, image, k.Type()), v.mirrors(), v.overlay(), v.logins(), k.spec.validateSettings(c))
+		v.image(image), v.mirrors(), v.overlay(), v.logins(), k.spec.validateSettings(c))
 }
 
 type validator struct {
@@ -32,6 +32,14 @@ type validator struct {
 
 func (v validator) unsupported(what string) *model.Error {
 	return model.Errorf(model.CodeUnsupported, "clusters of type %s do not support %s", v.Type(), what).WithAction("omit it")
+}
+
+// image accepts an earlier version than the image's if that can convert it.
+func (v validator) image(image *model.NodeImage) error {
+	if v.Converts(v.c.Version, image) {
+		return nil
+	}
+	return nodespec.ValidateImage(v.c, image, v.Type())
 }
 
 // features refuses the fields that only other kinds have.
@@ -127,10 +135,11 @@ func (k *Kind) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error
 	if err := nodespec.ValidateArchitecture(c, from, to); err != nil {
 		return err
 	}
-	was, now := k.kindOf(from), k.kindOf(to)
-	if err := validateVersion(c, release{from.Version, was.spec.Versions}, release{to.Version, now.spec.Versions}); err != nil {
+	if err := validateVersion(k, c, from, to); err != nil {
 		return err
 	}
+
+	was, now := k.kindOf(from), k.kindOf(to)
 	refuse := func(what string) error {
 		return model.Errorf(model.CodeInvalidImageState, "cluster %s cannot be changed to an image with %s", c.Name, what).
 			WithAction("create a new cluster, and move the data there")

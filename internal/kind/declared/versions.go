@@ -12,6 +12,8 @@ import (
 type versionsSpec struct {
 	Upgrade   string `yaml:"upgrade" input:"keyword patch|minor|major"`
 	Downgrade string `yaml:"downgrade" input:"keyword patch|minor|major"`
+	// Programs is the component with which an image runs data that it has yet to convert. * stands for the major version.
+	Programs string `yaml:"programs" input:"text ..255"`
 }
 
 // Values of the fields of versionsSpec.
@@ -52,11 +54,21 @@ func requiredSeries(from, to release) string {
 	return ""
 }
 
-func validateVersion(c *model.Cluster, from, to release) error {
-	series := requiredSeries(from, to)
-	if series == "" {
+// validateVersion refuses to change a cluster's nodes to an image that can neither use its data nor convert it.
+func validateVersion(k *Kind, c *model.Cluster, from, to *model.NodeImage) error {
+	was, now := k.kindOf(from), k.kindOf(to)
+	version := k.dataVersion(c, from)
+
+	series := requiredSeries(release{version, was.spec.Versions}, release{to.Version, now.spec.Versions})
+	if series == "" || k.Converts(c.Version, to) {
 		return nil
 	}
+
+	if now.isLaterSeries(c.Version, to) {
+		return model.Errorf(model.CodeInvalidImageState, "cluster %s has version %s, and the image of %s has no %s to convert its data",
+			c.Name, c.Version, to.Version, now.missingPrograms(c.Version, to)).
+			WithAction("ask an operator for an image with both versions; see /manual/use/major-upgrades on the server")
+	}
 	return model.Errorf(model.CodeInvalidEntity, "cluster %s cannot be changed from version %s to %s, which may not support the stored data",
-		c.Name, from.version, to.version).WithAction("choose an image of %s, or create a new cluster and move the data there", series)
+		c.Name, version, to.Version).WithAction("choose an image of %s, or create a new cluster and move the data there", series)
 }

@@ -3,6 +3,7 @@ package diskspace
 import (
 	_ "embed"
 	"strconv"
+	"strings"
 )
 
 var (
@@ -36,3 +37,6 @@ func ScratchFolder(path string) string { return path + "/.pleiad/scratch" }
 func WithScratch(path string, command []string) []string {
 	return append([]string{"sh", "-c", scratchProgram, "sh", path, ScratchFolder(path), strconv.Itoa(scratchLimit)}, command...)
 }
+
+// IsRefusal reports whether a text is what WithScratch prints for a disk that is too small.
+func IsRefusal(text string) bool { return strings.HasPrefix(text, "the data disk has no room") }

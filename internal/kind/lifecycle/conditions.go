@@ -113,6 +113,9 @@ func (c assessor) upToDateConditions() []model.Condition {
 	case kept > 0:
 		cond.Reason, cond.Message = "UpgradeCanceled", fmt.Sprintf("the change of version was canceled, and %d of %d nodes have another image", kept, len(c.Wanted))
 		cond.Action = "finish or undo it with 'pleiad cluster change-version CLUSTER --image-id IMAGE'"
+	case spec.Version != c.View.Image.Version && spec.Conversion == nil:
+		cond.Reason, cond.Message = "NotConverted", fmt.Sprintf("its image has version %s, but its data still has %s", c.View.Image.Version, spec.Version)
+		cond.Action = "when it suits you, run 'pleiad cluster upgrade CLUSTER --image-id " + spec.ImageID + "'"
 	case older > 0:
 		cond.Reason, cond.Message = "OlderNodes", fmt.Sprintf("%d of %d nodes have the agent and the settings of an earlier release of Pleiad", older, len(c.Wanted))
 		cond.Action = "when it suits you, run 'pleiad cluster change-version CLUSTER --image-id IMAGE' with an image that this release has built"

@@ -23,7 +23,7 @@ unfinished() { head --bytes -1024; }
 write_files() {
   mkfifo copy
   tar --extract --ignore-zeros --file copy backup_manifest &
-  pg_basebackup --no-password --checkpoint fast --format tar --wal-method none --pgdata - \
+  "$bin/pg_basebackup" --no-password --checkpoint fast --format tar --wal-method none --pgdata - \
     ${base:+--incremental "$base"} | tee copy | unfinished
   wait $!
 }
@@ -53,8 +53,8 @@ base=$(find $manifests -type f -name "${PLEIAD_BACKUP_BASE:-none}")
 [ -z "$base" ] || touch "$base"
 drop_leaked_slots
 drop_backup_slot # a killed backup leaves it
-$bin/pg_receivewal --no-password --slot $backup_slot --create-slot
-$bin/pg_receivewal --no-password --slot $backup_slot --no-loop --status-interval 1 --compress lz4 --directory pg_wal >&2 &
+"$bin/pg_receivewal" --no-password --slot $backup_slot --create-slot
+"$bin/pg_receivewal" --no-password --slot $backup_slot --no-loop --status-interval 1 --compress lz4 --directory pg_wal >&2 &
 receiver=$!
 await_log 'pg_wal/*.partial'
 
@@ -64,4 +64,4 @@ await_log 'pg_wal/*.partial'
 } | zstd -1
 [ -n "$PLEIAD_BACKUP_BASE" ] || mv backup_manifest "$manifests/$PLEIAD_BACKUP_ID"
 find $manifests -type f -printf '%T@ %p\n' | sort --numeric-sort | head --lines -8 | cut -d ' ' -f 2 | xargs rm -f
-rm -rf /data/.pleiad/damaged/before-restore-*
+rm -rf /data/.pleiad/damaged/before-restore-* /data/unconverted

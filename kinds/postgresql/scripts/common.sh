@@ -1,5 +1,7 @@
 #!/bin/sh
 set -e
+# shellcheck source=kinds/postgresql/files/usr/local/lib/postgresql.sh
+. /usr/local/lib/postgresql.sh
 # shellcheck source=/dev/null
 . /etc/patroni/etcdctl.env
 
@@ -14,7 +16,7 @@ patroni_on() {
 as_postgres() { setpriv --reuid postgres --regid postgres --init-groups "$@"; }
 
 # sql STATEMENT runs a statement as the superuser, on a new connection.
-sql() { as_postgres timeout 3 /usr/lib/postgresql/17/bin/psql --no-psqlrc --quiet --no-align --tuples-only --command "$1"; }
+sql() { as_postgres timeout 3 "$bin/psql" --no-psqlrc --quiet --no-align --tuples-only --command "$1"; }
 
 accepts_clients() { grep -qs ^ready /data/postgresql/postmaster.pid && kill -0 "$(head -n 1 /data/postgresql/postmaster.pid)"; }
 
@@ -24,7 +26,7 @@ recent_log() { journalctl --quiet --since -30s --output cat "_SYSTEMD_INVOCATION
 # out_of_room succeeds if a full disk has just crashed PostgreSQL, or kept it from starting. See space.sh for the file.
 out_of_room() { [ -s /run/postgresql-space-hba.conf ] && recent_log | grep -qE '(PANIC:|FATAL:|Errno).*(No space left on device|Disk quota exceeded)'; }
 primary_has_room() {
-  PGPASSWORD=$(cat /etc/patroni/replicator) timeout 3 /usr/lib/postgresql/17/bin/psql --no-psqlrc --quiet --command '' \
+  PGPASSWORD=$(cat /etc/patroni/replicator) timeout 3 "$bin/psql" --no-psqlrc --quiet --command '' \
     "host=$PLEIAD_ENDPOINT dbname=postgres user=replicator sslmode=verify-full sslrootcert=/etc/patroni/tls/ca.pem target_session_attrs=read-write"
 }
 

@@ -6,8 +6,8 @@
 as_statements() {
   magic=$(dd bs=1 count=5 status=none | tr '\0' ' ')
   { printf %s "$magic" && cat; } | case $magic in
-    PGDMP) as_nobody /usr/lib/postgresql/17/bin/pg_restore --format custom --file - ;;
-    toc.d) as_nobody /usr/lib/postgresql/17/bin/pg_restore --format tar --file - ;;
+    PGDMP) as_nobody "$bin/pg_restore" --format custom --file - ;;
+    toc.d) as_nobody "$bin/pg_restore" --format tar --file - ;;
     *) cat ;;
   esac
 }
@@ -15,7 +15,7 @@ as_statements() {
 # portable drops the entries that name the source's roles or need a superuser, and counts them in $work/notes. It goes by the
 # comment with which pg_dump starts each entry, because the body of a function can have any line. It fails unless the dump is whole.
 portable() {
-  awk -v check="$check" -v feed="$feed" -v notes="$work/notes" '
+  awk -v major="$(<"$data/PG_VERSION")" -v check="$check" -v feed="$feed" -v notes="$work/notes" '
     function refuse(cause) { print cause >"/dev/stderr"; failed = 1; exit 1 }
     function field(name) { return match($0, name ": [^;]*") ? substr($0, RSTART + length(name) + 2, RLENGTH - length(name) - 2) : "" }
     function note(count, text) { if (count) print text ": " count >notes }
@@ -29,7 +29,7 @@ portable() {
       next
     }
 
-    /^-- Dumped from database version/ && int($6) > 17 { refuse("the source has PostgreSQL " $6 ", which is newer than the cluster; import it into a cluster of that version") }
+    /^-- Dumped from database version/ && int($6) > major { refuse("the source has PostgreSQL " $6 ", which is newer than the cluster; import it into a cluster of that version") }
     /^-- PostgreSQL database dump complete/ { complete = 1 }
     /^-- (Data for )?Name: .*; Type: .*; Owner: / {
       name = field("Name"); type = field("Type"); owner = field("Owner")

@@ -29,6 +29,7 @@ fetch() {
   rm -rf "$work"
   install -d -o postgres -g postgres -m 700 "$work"
   extract "$PLEIAD_BACKUP_ID" "$new"
+  bin=/usr/lib/postgresql/$(<"$new/PG_VERSION")/bin
   if grep -q '^INCREMENTAL FROM' "$new/backup_label"; then combine; fi
   rm -f "$new/patroni.dynamic.json" "$new/backup_manifest"
 }

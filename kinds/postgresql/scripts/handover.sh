@@ -1,5 +1,7 @@
 #!/bin/sh
 # These functions choose the next primary, and switch over to it.
+# shellcheck source=kinds/postgresql/files/usr/local/lib/postgresql.sh
+. /usr/local/lib/postgresql.sh
 
 # primary FIELD prints the name or the host of the primary.
 primary() { patroni /cluster | jq -er --arg field "$1" '.members[] | select(.role == "leader") | .[$field]'; }
@@ -21,7 +23,7 @@ switched_to() {
 
 # ask ADDRESS STATEMENT uses a replication connection, which is available even if clients have taken all others.
 ask() {
-  PGPASSWORD=$(cat /etc/patroni/replicator) timeout 5 /usr/lib/postgresql/17/bin/psql --no-psqlrc --no-align --tuples-only --command "$2" \
+  PGPASSWORD=$(cat /etc/patroni/replicator) timeout 5 "$bin/psql" --no-psqlrc --no-align --tuples-only --command "$2" \
     "host=$1 dbname=postgres replication=database user=replicator sslmode=verify-full sslrootcert=/etc/patroni/tls/ca.pem"
 }
 

@@ -34,7 +34,7 @@ read_address() {
 
 check_source() {
   version=$(ask_source 'SHOW server_version_num' 2>&1) || fail "cannot connect to the source: $(head -n 1 <<<"${version#psql: error: }")"
-  ((version < 180000)) || fail "the source has PostgreSQL $((version / 10000)), which is newer than the cluster; import it into a cluster of that version"
+  ((version / 10000 <= $(<$data/PG_VERSION))) || fail "the source has PostgreSQL $((version / 10000)), which is newer than the cluster; import it into a cluster of that version"
 
   ask_source "SELECT 'these other databases of the source are left out: ' || string_agg(datname, ', ') FROM pg_database
     WHERE NOT datistemplate AND datname NOT IN ('postgres', 'rdsadmin', current_database()) HAVING count(*) > 0" >>"$work/remarks"

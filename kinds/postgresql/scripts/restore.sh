@@ -14,7 +14,7 @@ has_change_log() { ! pleiad-agent changes has no-such-file; }
 # Only the primary has every commit, so this node becomes that before the writes stop.
 become_last_primary() {
   primary name >/dev/null && await switched_to "$PLEIAD_NAME" && await patroni /primary || return 0
-  as_postgres $bin/psql --no-psqlrc --quiet --command CHECKPOINT || true # keeps the shutdown short
+  as_postgres "$bin/psql" --no-psqlrc --quiet --command CHECKPOINT || true # keeps the shutdown short
   echo "$PLEIAD_RESTORE_ID" >$was_last
 }
 

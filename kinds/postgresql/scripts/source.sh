@@ -2,18 +2,20 @@
 # These functions reach the source of an import, and the database that gets its data. Dumps and other servers are not
 # trusted, so all programs run as nobody, and all statements as writer.
 # shellcheck disable=SC2154 # the scripts that include this one set the variables
+# shellcheck source=kinds/postgresql/files/usr/local/lib/postgresql.sh
+. /usr/local/lib/postgresql.sh
 set -o pipefail
 cd /
 
 # The subscription, and on the source the publication and the slot. A copy of the cluster has another name.
 feed=pleiad_import_${PLEIAD_CLUSTER_ID: -12}
-psql=(/usr/lib/postgresql/17/bin/psql --no-psqlrc --no-password --quiet --no-align --tuples-only --set ON_ERROR_STOP=1)
+psql=("$bin/psql" --no-psqlrc --no-password --quiet --no-align --tuples-only --set ON_ERROR_STOP=1)
 
 fail() { echo "$1" >&2 && exit 1; }
 as_nobody() { HOME=/nonexistent setpriv --reuid nobody --regid nogroup --clear-groups "$@"; }
 
 # on_source PROGRAM [ARGUMENT...] runs a client, which finds the password in its environment.
-on_source() { program=$1 && shift && PGPASSWORD=$password PGCONNECT_TIMEOUT=15 as_nobody "/usr/lib/postgresql/17/bin/$program" --dbname "$address" "$@"; }
+on_source() { program=$1 && shift && PGPASSWORD=$password PGCONNECT_TIMEOUT=15 as_nobody "$bin/$program" --dbname "$address" "$@"; }
 ask_source() { on_source psql "${psql[@]:1}" --command "$1"; }
 
 # A subscription has the password in its statement, which must not reach the log.

@@ -20,4 +20,4 @@ else
 fi
 
 stop_replay fast
-$bin/pg_checksums --check --pgdata "$new" >/dev/null || fail "the restored database has damaged pages"
+"$bin/pg_checksums" --check --pgdata "$new" >/dev/null || fail "the restored database has damaged pages"

@@ -33,6 +33,7 @@ bootstrap:
 postgresql:
   listen: 0.0.0.0:5432
   connect_address: {{.Node.Address}}:5432
+  {{- /* start-patroni overrides this if the image has a further major version. */}}
   bin_dir: /usr/lib/postgresql/17/bin
   data_dir: /data/postgresql
   pgpass: /var/lib/postgresql/.pgpass

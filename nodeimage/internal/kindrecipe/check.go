@@ -61,7 +61,7 @@ func (r *Recipe) check() error {
 // checkPackages validates the key "packages" below parent, and notes the origins of its items.
 func (r *Recipe) checkPackages(parent Origin, packages []Package) error {
 	var errs []error
-	if r.VersionFrom != "" && !slices.ContainsFunc(packages, func(p Package) bool { return p.Name == r.VersionFrom }) {
+	if r.VersionFrom != "" && !slices.ContainsFunc(packages, r.GivesVersion) {
 		errs = append(errs, r.Origin.At("versionFrom").Errorf("%.60q is not in %s; add it there, or correct the name", r.VersionFrom, parent.At("packages").path))
 	}
 	for i := range packages {

@@ -45,6 +45,17 @@ type Recipe struct {
 
 func init() { yamlfile.Register[Recipe](FileName) }
 
+// GivesVersion reports whether VersionFrom names a package. A * at its end stands for any number.
+func (r *Recipe) GivesVersion(p Package) bool {
+	prefix, isPattern := strings.CutSuffix(r.VersionFrom, "*")
+	if !isPattern {
+		return p.Name == r.VersionFrom
+	}
+
+	number, hasPrefix := strings.CutPrefix(p.Name, prefix)
+	return hasPrefix && number != "" && strings.Trim(number, "0123456789") == ""
+}
+
 // Repository is a signed apt repository.
 type Repository struct {
 	Name       string   `yaml:"name"`

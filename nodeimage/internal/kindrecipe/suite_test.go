@@ -68,3 +68,12 @@ func TestBadSuites(t *testing.T) {
 		wantError(t, r.Apply(flags), want)
 	}
 }
+
+func TestVersionFromNumberedPackages(t *testing.T) {
+	r := Recipe{VersionFrom: "db-*"}
+	for name, want := range map[string]bool{"db-17": true, "db-18": true, "db-": false, "db-18-vector": false, "db-common": false, "17": false} {
+		if got := r.GivesVersion(Package{Name: name}); got != want {
+			t.Errorf("%s: got %t, want %t", name, got, want)
+		}
+	}
+}

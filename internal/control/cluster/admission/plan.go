@@ -13,6 +13,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -161,6 +162,9 @@ func (r *Request) listNodes(spec model.ClusterCreateSpec) (err error) {
 	applyDefaults(r.kind, cl)
 	if err := r.kind.Validate(cl, r.image.Node); err != nil {
 		return err
+	}
+	if cl.Restore == nil && kind.Converts(r.kind, cl.Version, r.image.Node) { // new data has the image's own version
+		return nodespec.ValidateImage(cl, r.image.Node, cl.Type)
 	}
 	if cl.AddOns, err = addon.Apply(r.image.Node, cl, addon.Initial(r.image.Node, spec)); err != nil {
 		return err

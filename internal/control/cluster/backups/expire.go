@@ -14,7 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// undoTime is how long the backup before a restore stays, whatever the schedule keeps.
+// undoTime is how long the backup before a restore or a major upgrade stays, whatever the schedule keeps.
 const undoTime = 7 * 24 * time.Hour
 
 // Surplus returns the scheduled backups that neither a cluster's schedule keeps nor a change log needs, newest first.
@@ -35,8 +35,9 @@ func (c *Core) Surplus(cl *model.Cluster) (surplus []*model.ClusterBackup, _ err
 
 	counted := 0
 	for _, b := range all {
-		undoesRestore := b.Precedes == model.PrecedesRestore && c.Now()-b.CreatedTime < undoTime.Milliseconds()
-		if !b.Scheduled || b.State != model.StateReady || undoesRestore {
+		precedesChange := b.Precedes == model.PrecedesRestore || b.Precedes == model.PrecedesUpgrade
+		isWayBack := precedesChange && c.Now()-b.CreatedTime < undoTime.Milliseconds()
+		if !b.Scheduled || b.State != model.StateReady || isWayBack {
 			continue
 		}
 

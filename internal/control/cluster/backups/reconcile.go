@@ -81,6 +81,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		return time.Second, w.Update(ctx, func(tx *store.Tx) error { return r.showOverdue(tx, id) })
 	case cl.Backup != nil:
 		return r.superviseAfter(cl), r.supervise(ctx, w, cl)
+	case cl.Conversion.Is(model.ConversionBackingUp) && changelogs.NeedsFirstBackup(cl):
+		return time.Second, r.beginFirst(ctx, w, cl)
 	case cl.BackupSchedule.Disabled:
 		return 0, nil
 	}

@@ -100,7 +100,8 @@ func roleCounts(cl *model.Cluster, k model.ClusterKind) map[string]int {
 
 // inService reports whether a cluster has a state that is worth saving.
 func inService(cl *model.Cluster) bool {
-	return cl.Endpoint != "" && cl.Restore == nil && !cl.Warm && cl.State != model.ClusterCreating && cl.State != model.ClusterPendingDelete
+	isReplaced := cl.Restore != nil || cl.Conversion.Is(model.ConversionConverting)
+	return cl.Endpoint != "" && !isReplaced && !cl.Warm && cl.State != model.ClusterCreating && cl.State != model.ClusterPendingDelete
 }
 
 // begin stores a new backup. It replaces a scheduled one that is running, so that the schedule
@@ -121,7 +122,7 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 	b := d.backup
 	if !inService(cl) {
 		return cmp.Or[error](tasks.Admit(tx, cl, opCreate),
-			model.Errorf(model.CodeStateError, "cluster %s is being created, restored or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl)))
+			model.Errorf(model.CodeStateError, "cluster %s is being created, restored, converted or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl)))
 	}
 	if leaving := cl.Disruptions.Departure(d.hidden.NodeID); leaving.Granted() {
 		return model.Errorf(model.CodeStateError, "no node can take a backup while %s", leaving).

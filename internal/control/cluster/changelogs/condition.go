@@ -14,7 +14,7 @@ import (
 
 // conditionOf returns ChangesSaved, or nothing if the cluster should have no log now.
 func conditionOf(cl *model.Cluster, spans []span, backups []*model.ClusterBackup, now int64) model.Condition {
-	restored := cl.Restore != nil || model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Status == "Unknown"
+	restored := cl.Restore != nil || cl.Conversion.HasBegun() || model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Status == "Unknown"
 	if cl.BackupSchedule.Disabled || restored || len(backups) == 0 {
 		return model.Condition{}
 	}

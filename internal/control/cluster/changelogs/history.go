@@ -20,18 +20,22 @@ func NeedsFirstBackup(cl *model.Cluster) bool {
 	return model.ConditionOf(cl.Conditions, model.ConditionBackedUp).AwaitsFirstBackup()
 }
 
-// EndHistory takes the first two steps for a cluster's restore or recovery. It is safe to repeat.
-func EndHistory(tx *store.Tx, cl *model.Cluster) error {
-	l, err := Open(tx, cl.ID)
-	if err != nil {
-		return err
+// Close ends a cluster's open log at its last mark, and returns it. It returns nil if there is none.
+func Close(tx *store.Tx, clusterID string) (*Log, error) {
+	l, err := Open(tx, clusterID)
+	if err != nil || l == nil {
+		return nil, err
 	}
 
-	if l != nil {
-		l.Closed = true
-		if err := Logs.Put(tx, l); err != nil {
-			return err
-		}
+	l.Closed = true
+	return l, Logs.Put(tx, l)
+}
+
+// EndHistory takes the first two steps for a cluster's restore or recovery. It is safe to repeat.
+func EndHistory(tx *store.Tx, cl *model.Cluster) error {
+	l, err := Close(tx, cl.ID)
+	if err != nil {
+		return err
 	}
 
 	if cl.Recovery != nil && l != nil {
@@ -46,6 +50,7 @@ func EndRestore(tx *store.Tx, cl *model.Cluster) error {
 		if err := EndHistory(tx, cl); err != nil {
 			return err
 		}
+		cl.Conversion = nil // the data has the cluster's version again
 	}
 
 	cl.Restore, cl.Recovery = nil, nil

@@ -2,6 +2,7 @@ package clusters
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
+	"github.com/pleiad/pleiad/internal/control/cluster/conversions"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -81,6 +83,8 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 		switch {
 		case cl.State != was.State || cl.TaskID != was.TaskID || rollsBack(cl) != rollsBack(was) || len(cl.Founders) != len(was.Founders):
 			return nil // another task has begun in the meantime; it gets its own decisions
+		case !reflect.DeepEqual(cl.Conversion, was.Conversion):
+			return nil // the decision was about another stage
 		case cl.Founders != nil && d.Ready:
 			r.describe(cl, d)
 			cl.Founders = nil
@@ -95,7 +99,7 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 
 // isRecorded reports whether an idle cluster already shows what a decision says, which spares it a transaction.
 func (r *Reconciler) isRecorded(cl *model.Cluster, d kind.Decision) bool {
-	if cl.TaskID != "" || cl.State != model.ClusterReady || cl.Update != nil {
+	if cl.TaskID != "" || cl.State != model.ClusterReady || cl.Update != nil || cl.Conversion != nil {
 		return false
 	}
 	described := *cl
@@ -149,7 +153,13 @@ func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decisi
 	}
 	conditions := cl.Conditions
 	r.describe(cl, d)
-	if d.Ready && (cl.State == model.ClusterRecoverableError || cl.Update != nil) {
+
+	conversion, err := conversions.Advance(tx, cl, nil, d, r.Now())
+	if err != nil {
+		return err
+	}
+
+	if d.Ready && !conversion.Holds && (cl.State == model.ClusterRecoverableError || cl.Update != nil) {
 		if err := r.markReady(tx, cl); err != nil {
 			return err
 		}
@@ -224,8 +234,15 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 	if err := r.recordChange(task, cl, d); err != nil {
 		return err
 	}
-	d.Failed = failed
 	d.Ready = d.Ready && count.started == count.total // a node can be ready before its host confirms the start
+
+	conversion, err := conversions.Advance(tx, cl, task, d, now)
+	if err != nil {
+		return err
+	}
+	failed = cmp.Or(failed, conversion.Failed)
+	d.Failed, d.Ready = failed, d.Ready && !conversion.Holds
+
 	switch {
 	case updates.Follows(task):
 		if failed, err = r.recordUpdate(tx, cl, task, d); err != nil {

@@ -32,7 +32,7 @@ func (s *Service) Undo(ctx context.Context, t *model.Task) (*model.Task, error) 
 		err = r.stopWaiting(ctx)
 	case t.Operation == model.OpReplaceNode:
 		err = r.keepNode(ctx, t)
-	case tasks.HasOpenStep(t, stepReplaceNodes):
+	case tasks.HasOpenStep(t, stepReplaceNodes), tasks.HasOpenStep(t, model.StepConvert):
 		err = r.stopUpgrade(ctx, t.Steps[0].Options[optionPreviousImage])
 	case cl.PreviousSize != nil:
 		err = r.revert(ctx)

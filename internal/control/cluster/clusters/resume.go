@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/conversions"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -68,7 +69,7 @@ func (s *Service) ResumeClusterWith(ctx context.Context, id string, drain model.
 		if outdated(here, cl.ImageID) {
 			steps = append(steps, stepReplaceNodes)
 		}
-		task.Steps = s.NewTask(opResume, task.Entity, steps...).Steps
+		task.Steps = s.NewTask(opResume, task.Entity, append(steps, conversions.Steps(k, cl)...)...).Steps
 		cl.UpgradeCanceled = false
 		cl.SetDrain(model.DrainOptions{Force: drain.Force || cl.ForceDrain, TimeoutSeconds: cmp.Or(drain.TimeoutSeconds, cl.DrainTimeoutSeconds)})
 		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/conversions"
 	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -23,6 +24,11 @@ func (r *resize) stopUpgrade(ctx context.Context, previousImage string) error {
 		if err != nil {
 			return err
 		}
+		if err := conversions.CheckNotBegun(cl, model.OpCancel); err != nil {
+			return err
+		}
+		cl.Conversion = nil
+
 		all, _, err := store.VMs.List(tx, store.Query{Index: "clusterId", Value: cl.ID})
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/conversions"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
@@ -23,6 +24,7 @@ import (
 // before the old one is removed, so the cluster needs room for one extra node.
 //
 // A new change supersedes the one in progress, and may go back to the previous image.
+// If the image must convert the data, package conversions continues the task.
 func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.ClusterChangeVersionOperation) (*model.Task, error) {
 	drain := model.DrainOptions{Force: op.Force, TimeoutSeconds: op.DrainTimeoutSeconds}
 	if err := drain.Validate(); err != nil {
@@ -50,6 +52,9 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if err := tasks.AdmitChange(tx, now, opChangeVersion); err != nil {
 			return err
 		}
+		if err := conversions.CheckNotBegun(now, opChangeVersion); err != nil {
+			return err
+		}
 		if !now.SameNodes(cl) || now.ImageID != cl.ImageID {
 			return ConcurrentChange(now)
 		}
@@ -70,8 +75,15 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		}
 
 		now = withImage(now, k, img)
-		now.UpgradeCanceled, now.PreviousSize = false, nil
+		now.UpgradeCanceled, now.PreviousSize, now.Conversion = false, nil, nil
 		now.SetDrain(drain)
+		if now.Version != img.Node.Version {
+			now.Conversion = &model.RunningConversion{Stage: model.ConversionWaiting}
+		}
+
+		planned := s.NewTask(opChangeVersion, task.Entity, append([]string{stepReplaceNodes}, conversions.Steps(k, now)...)...)
+		task.Steps = append(task.Steps[:1], planned.Steps[1:]...) // the transaction can run again
+
 		if err := addons.Store(tx, s.Ledger, *now, model.AddOnChange{}); err != nil {
 			return err
 		}
@@ -84,7 +96,11 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 // their defaults, and new extra roles an empty pool. Settings and empty pools that k does not know go.
 func withImage(cl *model.Cluster, k kind.Kind, img *model.Image) *model.Cluster {
 	after, described := cl.Clone(), kind.Describe(k)
-	after.ImageID, after.Version = img.ID, img.Node.Version
+	after.ImageID = img.ID
+	if !kind.Converts(k, cl.Version, img.Node) {
+		after.Version = img.Node.Version
+	}
+
 	after.Pools = slices.DeleteFunc(after.Pools, func(p model.Pool) bool { return p.Role != "" && p.Count == 0 && described.Role(p.Role) == nil })
 	after.Settings = maps.Clone(cl.Settings)
 	maps.DeleteFunc(after.Settings, func(name, _ string) bool { return described.Setting(name) == nil })
@@ -123,7 +139,7 @@ func checkRoles(k kind.Kind, after *model.Cluster, here map[string]*model.VM, to
 // checkChange verifies that every registered node can move from its current image to the new
 // one, or back to it from an image that has never worked.
 func checkChange(tx *store.Tx, k kind.Kind, cl *model.Cluster, here map[string]*model.VM, untried untriedNodes, to *model.Image) error {
-	if cl.ImageID == to.ID && !outdated(here, to.ID) {
+	if cl.ImageID == to.ID && !outdated(here, to.ID) && cl.Version == to.Node.Version {
 		return model.Errorf(model.CodeInvalidEntity, "newImageId: all nodes of cluster %s already have image %s", cl.Name, to.Name).
 			With("id", to.ID).WithAction("name another image, see 'pleiad image list'")
 	}

@@ -19,6 +19,9 @@ func generationOf(cl *model.Cluster) int64 {
 	if cl.Recovery != nil {
 		generation = max(generation, cl.Recovery.StartedTime)
 	}
+	if cl.Conversion.Is(model.ConversionCopying) {
+		generation = max(generation, cl.Conversion.Since)
+	}
 	return generation
 }
 

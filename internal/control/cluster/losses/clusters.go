@@ -20,6 +20,7 @@ func (a *assessment) cluster(was, now *model.Cluster) {
 		a.restore(was, now)
 		a.nodes(was, now)
 		a.action(was, now)
+		noteConversion(a, was, now)
 	}
 	if len(a.losses) > before {
 		a.noteLastBackup(now)
@@ -73,6 +74,13 @@ func (a *assessment) restore(was, now *model.Cluster) {
 		a.loseData(one(now.Meta), "the changes to cluster %s that are not saved yet", now.Name)
 	} else {
 		a.loseData(one(now.Meta), "all changes to cluster %s in the last %s, since %s", now.Name, a.age(since), timeText(since))
+	}
+}
+
+func noteConversion(a *assessment, was, now *model.Cluster) {
+	if now.Conversion.Is(model.ConversionWaiting) && now.TaskID != was.TaskID {
+		a.note("After a rehearsal and a backup, cluster %s is down while its data is converted.", now.Name)
+		a.note("It then cannot return to version %s, and its earlier backups can only be restored into a new cluster.", now.Version)
 	}
 }
 

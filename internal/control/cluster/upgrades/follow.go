@@ -70,8 +70,11 @@ func (f Follower) Reconcile(ctx context.Context, w *reconcile.Writer, id string)
 	if due, err := f.isDue(cl, img); err != nil || !due {
 		return windowInterval, err
 	}
+
 	s := &Service{f.Core, w}
-	_, err = s.CheckUpgrade(ctx, id, checkedUpgrade(img.ID))
+	if err = refuseConversion(f.Core, cl, img); err == nil {
+		_, err = s.CheckUpgrade(ctx, id, checkedUpgrade(img.ID))
+	}
 	refusal := refusalOf(err)
 	if refusal == nil {
 		return windowInterval, err

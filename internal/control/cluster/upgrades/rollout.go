@@ -144,7 +144,7 @@ func (s *Service) accepts(cl *model.Cluster, img *model.Image) error {
 	if err != nil {
 		return err
 	}
-	return k.ValidateChange(cl, own.Node, img.Node)
+	return cmp.Or(k.ValidateChange(cl, own.Node, img.Node), refuseConversion(s.Core, cl, img))
 }
 
 func (r *Rollout) leaveOut(task *model.Task, cl *model.Cluster, why *model.Error) {

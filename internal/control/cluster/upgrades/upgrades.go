@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -60,4 +61,14 @@ func refusalOf(err error) *model.Error {
 		return nil
 	}
 	return e
+}
+
+// refuseConversion keeps windows and rollouts from major upgrades, which stop a cluster and can break its applications.
+func refuseConversion(c *clusters.Core, cl *model.Cluster, img *model.Image) error {
+	k, err := c.Kinds.Of(img.Node)
+	if err != nil || !kind.Converts(k, cl.Version, img.Node) {
+		return err
+	}
+	return model.Errorf(model.CodeInvalidEntity, "cluster %s has version %s, and only its users can decide to convert its data to %s",
+		cl.Name, cl.Version, img.Node.Version).WithAction("run 'pleiad cluster upgrade %s --image-id %s' when it suits you", cl.Name, img.ID)
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Takes the command of a restore test. It prints nothing if the test has passed, and the reason if it cannot run.
-# The backup is then at least read, which shows a damaged file.
+# Takes a command that can decline, such as a restore test. It prints nothing if that has passed, and the reason if it
+# has declined. The backups of a test are then at least read, which shows a damaged file.
 said=$("$@")
 status=$?
 [ $status = 75 ] || exit $status
