@@ -38,9 +38,10 @@ func (r *RunningConversion) HasBegun() bool {
 	return r.Is(ConversionConverting) || r.Is(ConversionCopying)
 }
 
-// ActiveConversion returns the cluster's conversion, unless a restore or a recovery comes first.
+// ActiveConversion returns the cluster's conversion, unless a restore, a recovery or the undo of a deletion comes first.
 func (c *Cluster) ActiveConversion() *RunningConversion {
-	if c.Restore != nil || c.Recovery != nil {
+	isComingBack := c.State == ClusterCreating || c.Endpoint == "" || c.Founders != nil
+	if c.Restore != nil || c.Recovery != nil || isComingBack {
 		return nil
 	}
 	return c.Conversion

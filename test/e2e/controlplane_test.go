@@ -200,6 +200,7 @@ func (b *box) awaitHealthy(t *testing.T, cluster string, nodes int, without ...s
 			// Containers see the disk of this machine, and nodes of an earlier release are not up to date.
 			excused := slices.Contains([]string{"RoutingMesh", model.ConditionBackedUp}, cond.Type) || cond.Reason == "DiskNearlyFull" || cond.Reason == "OlderNodes"
 			excused = excused || cond.Type == model.ConditionChangesSaved && cond.Reason == "Interrupted" // until the next backup
+			excused = excused || cond.Reason == "NotConverted"
 			ok = ok && (cond.Status == "True" || excused)
 			state += "; " + cond.Type + "=" + cond.Status + " " + cond.Message
 		}

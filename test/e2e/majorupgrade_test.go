@@ -49,8 +49,10 @@ func TestMajorUpgradeAlone(t *testing.T) {
 	var u *majorUpgrade
 	goThrough(t, b, "alone", "postgresql", map[string]int{"server": 1, "replica": 0}, []mishap{
 		{"data", func(t *testing.T, d database) { u = fillForUpgrade(t, d) }},
-		{"stopped subscriber", func(t *testing.T, _ database) { u.keepSlot(t) }},
-		{"back to the image of 17", func(t *testing.T, d database) { d.b.run(t, 15*time.Minute, "cluster", "upgrade", d.name, "-i", d.images[0]) }},
+		{"stopped subscriber", func(t *testing.T, d database) {
+			u.keepSlot(t)
+			d.b.run(t, 15*time.Minute, "cluster", "upgrade", d.name, "-i", d.images[0])
+		}},
 		{"upgrade", func(t *testing.T, d database) {
 			u.upgrade(t)
 			d.sql(t, "INSERT INTO events VALUES ('in 18')")
@@ -72,6 +74,7 @@ func buildImage18(t *testing.T) string {
 	repository := httptest.NewServer(http.FileServer(http.Dir(dir)))
 	defer repository.Close()
 
+	cache = filepath.Join(cache, image18) // each run has other packages, which would push those of 17 out
 	file, builder := filepath.Join(dir, "image.tar"), &box{dir: dir, pleiad: env(t, "PLEIAD")}
 	builder.run(t, 30*time.Minute, "image", "build", "postgresql", "--file", file, "--cache-dir", cache,
 		"--repository", repository.URL+" ./ key="+filepath.Join(dir, "key.asc"), "--package", "postgresql-18")
@@ -113,7 +116,7 @@ func (u *majorUpgrade) fail(t *testing.T, want string) {
 		t.Log(cause)
 	})
 
-	d.verify(t, "refused", "UpToDate")
+	d.verify(t, "refused")
 	u.expectVersion(t, "17")
 	if advice := d.b.run(t, time.Minute, "cluster", "check", d.name); !strings.Contains(advice, "pleiad cluster upgrade "+d.name) {
 		t.Errorf("got %s, want the advice to upgrade again", advice)
@@ -142,7 +145,7 @@ func (u *majorUpgrade) refuseRehearsal(t *testing.T) {
 	d.testRestore(t)
 
 	d.on(t, d.standbys(t)[0], "systemctl stop patroni; rm -r /data/postgresql; systemctl start patroni") // it must copy 17, and start that
-	d.verify(t, "copied", "UpToDate")
+	d.verify(t, "copied")
 	u.expectVersion(t, "17")
 }
 

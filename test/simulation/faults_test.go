@@ -19,7 +19,8 @@ const (
 )
 
 // holds are the points at which nodes can be held: any boot, a later boot, the start of their program, and the verbs of steps.
-var holds = []string{"boot", "reboot", "start", "join", "drain", "demote", "leave", "remove", "settings", "save", "load", "action"}
+var holds = []string{"boot", "reboot", "start", "join", "drain", "demote", "leave", "remove", "settings", "save", "load", "action",
+	"rehearse", "convert"}
 
 // faults is what a script has done to the cluster.
 type faults struct {

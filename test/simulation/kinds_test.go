@@ -44,9 +44,12 @@ func (p profile) badValue() string {
 	return p.values[len(p.values)-1]
 }
 
+// nextMajor is the version for which PostgreSQL must convert its data.
+const nextMajor = "v10.0.0"
+
 var (
 	hosts   = []string{"h1", "h2", "h3", "h4", "h5", "h6"}
-	images  = []string{"v9.8.1", "v9.8.2", "v9.8.3"}
+	images  = []string{"v9.8.1", "v9.8.2", "v9.8.3", nextMajor}
 	flavors = []string{"medium", "large"}
 )
 
@@ -93,6 +96,7 @@ func install(t testing.TB) *installation {
 func (in *installation) image(p profile, version string) io.Reader {
 	m := archivetest.Manifest(version)
 	m.Kind, m.Components["etcd-backup"] = p.clusterType, "v2.0.0"
+	m.Components["postgresql-9"] = "9.8"
 	if !p.isKubernetes() {
 		m.Definition = must(kinds.Definition(kinds.Folder(p.clusterType)))
 		in.invitations[p.name] = must(kinds.Load(kinds.Folder(p.clusterType))).SampleInvitation()

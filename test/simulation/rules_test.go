@@ -92,11 +92,32 @@ func checkMove(w *world, before quorum) {
 	}
 
 	checkReasons(w)
+	checkFormat(w)
 
 	after := w.quorum()
 	founding := after.voters > before.voters
 	if before.voters >= 3 && before.holds() && !after.holds() && !founding && !w.faultIsRecent() {
 		fail(ruleQuorum, "%d of %d voters worked, and now %d of %d do", before.working, before.voters, after.working, after.voters)
+	}
+}
+
+// checkFormat looks for converted data that Pleiad takes for unconverted, or the other way round.
+func checkFormat(w *world) {
+	cl := w.cluster()
+	if w.profile.name != "postgresql" || w.primary == nil {
+		return
+	}
+
+	isConverted := w.data[w.primary.volume()].isConverted()
+	if isConverted != (cl.Version == nextMajor) && !cl.Conversion.Is(model.ConversionConverting) {
+		fail(ruleData, "the cluster has version %s, but its data has another", cl.Version)
+	}
+	if isConverted && cl.ImageID != w.imageID(nextMajor) {
+		fail(ruleData, "the cluster's image cannot read its data")
+	}
+
+	if b, err := store.ClusterBackups.Get(w.store, w.newestBackup()); err == nil && w.saved[b.ID].isConverted() != (b.Version == nextMajor) {
+		fail(ruleData, "backup %s has version %s, but its data has another", b.Name, b.Version)
 	}
 }
 

@@ -15,7 +15,11 @@ import (
 type write struct {
 	previous *write
 	number   int
+	// converted is set if the log has the format of nextMajor.
+	converted bool
 }
+
+func (log *write) isConverted() bool { return log != nil && log.converted }
 
 // includes reports whether a log, which may be empty, has an entry.
 func (log *write) includes(entry *write) bool {
@@ -145,7 +149,7 @@ func (w *world) write() {
 // extend gives a node a log with one more entry.
 func (w *world) extend(n *node, log *write) *write {
 	w.writes++
-	w.data[n.volume()] = &write{previous: log, number: w.writes}
+	w.data[n.volume()] = &write{previous: log, number: w.writes, converted: log.isConverted()}
 	return w.data[n.volume()]
 }
 

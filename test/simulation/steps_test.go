@@ -47,6 +47,10 @@ func effectOf(s plan.Step) effect {
 		return save
 	case "load":
 		return load
+	case "rehearse":
+		return awaitService
+	case "convert":
+		return convert
 	case "revive":
 		return revive
 	}
@@ -224,6 +228,18 @@ func load(n *node, _ plan.Step) error {
 	}
 
 	w.acknowledged = w.extend(n, w.saved[running.BackupID])
+	return nil
+}
+
+// convert makes the node the primary first, so it has every write.
+func convert(n *node, _ plan.Step) error {
+	if !n.serves() {
+		return errBlocked
+	}
+
+	w := n.w
+	w.acknowledged = w.extend(n, w.data[w.primary.volume()])
+	w.primary, w.acknowledged.converted = n, true
 	return nil
 }
 

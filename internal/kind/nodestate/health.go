@@ -168,6 +168,6 @@ func (h Health) MoveReason() string {
 	case h.node.Image != nil && h.node.Image.Version != h.view.Cluster.Version:
 		return fmt.Sprintf("it has version %s, the cluster needs %s", h.node.Image.Version, h.view.Cluster.Version)
 	default:
-		return "the cluster uses another image of version " + h.view.Cluster.Version
+		return "the cluster uses another image of version " + h.view.Image.Version
 	}
 }

@@ -108,7 +108,7 @@ serve() {
   printf 'value("/service/main/initialize") = "%s"\n\nput /service/main/initialize %s\n\n\n' "$closed" "$own" | etcdctl txn >/dev/null
   [ "$(admitted)" = "$own" ] || decline "another node has taken over" "wait until the cluster is healthy"
 
-  ! patroni /primary >/dev/null || return 0
+  if has_served && primary name >/dev/null; then return; fi
   systemctl stop patroni.service
   lead
 }

@@ -70,6 +70,9 @@ func (r request) successor(from source) (*model.Cluster, error) {
 		cl.Group(name).Numbers = nil
 	}
 
+	if from.backup == nil && was.Conversion.Is(model.ConversionConverting) { // its disks can have either version
+		cl.Conversion = was.Conversion
+	}
 	if from.backup != nil {
 		if cl.Restore, err = r.Backups.NewRestore(from.backup, from.restoreTime); err != nil {
 			return nil, err
