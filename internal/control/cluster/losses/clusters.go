@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -77,8 +78,22 @@ func (a *assessment) restore(was, now *model.Cluster) {
 	}
 }
 
+// noteConversion also covers an upgrade that follows a check.
 func noteConversion(a *assessment, was, now *model.Cluster) {
-	if now.Conversion.Is(model.ConversionWaiting) && now.TaskID != was.TaskID {
+	imageID := now.ImageID
+	switch {
+	case now.UpgradeCheck != nil && was.UpgradeCheck == nil && now.UpgradeCheck.Spec.Start:
+		imageID = now.UpgradeCheck.Spec.NewImageID
+	case !now.Conversion.Is(model.ConversionWaiting) || now.TaskID == was.TaskID:
+		return
+	}
+
+	image, err := store.Images.Get(a.Store, imageID)
+	if !a.check(err) {
+		return
+	}
+
+	if k, err := a.Clusters.Kinds.Of(image.Node); err == nil && kind.Converts(k, now.Version, image.Node) {
 		a.note("After a rehearsal and a backup, cluster %s is down while its data is converted.", now.Name)
 		a.note("It then cannot return to version %s, and its earlier backups can only be restored into a new cluster.", now.Version)
 	}

@@ -125,6 +125,9 @@ func alignCluster(v View, cl *model.Cluster, want, have *manifest.Cluster) error
 	if err != nil {
 		return err
 	}
+	if isUnconverted := img.ID == cl.ImageID && img.Node.Version != cl.Version; isUnconverted && want.Image != "" {
+		want.Version = img.Node.Version
+	}
 	if err := respell(&want.Template, img, k); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -51,7 +52,12 @@ func (u clusterUpdate) resume() *Operation {
 }
 
 func (u clusterUpdate) upgrade(img *model.Image) *Operation {
-	return post("/change_version", model.ClusterChangeVersionOperation{NewImageID: img.ID}).says("move to image %s", img.Name).
+	what := "move to image " + img.Name
+	if k, err := u.Kinds.Of(img.Node); err == nil && kind.Converts(k, u.cluster.Version, img.Node) {
+		what += ", and stop the cluster to convert its data for good"
+	}
+
+	return post("/change_version", model.ClusterChangeVersionOperation{NewImageID: img.ID}).says("%s", what).
 		causing(model.EffectRollingReplacement, u.nodes()).removing(u.changed.In("version"), u.changed.In("image"))
 }
 

@@ -135,8 +135,9 @@ function ResizeCluster({ cluster }: { cluster: Cluster }) {
 /** otherVersions includes older ones only for a failed cluster, which may need to roll back. */
 function otherVersions({ type, imageId, version, state, upgradeCanceled }: Cluster) {
   const isOlder = (id: string) => compare(images.get(id)?.nodeImage?.version, version) < 0;
+  const isUnfinished = upgradeCanceled || images.get(imageId)?.nodeImage?.version !== version;
   return versionOptions(type).filter(
-    ([id]) => (id !== imageId || upgradeCanceled) && (state !== "READY" || !isOlder(id)),
+    ([id]) => (id !== imageId || isUnfinished) && (state !== "READY" || !isOlder(id)),
   );
 }
 
