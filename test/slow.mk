@@ -263,7 +263,7 @@ test-major-upgrade: export PLEIAD_IMAGE_CACHE = $(CACHE)
 test-major-upgrade: core-image ## upgrade real clusters from PostgreSQL 17 to 18, one of them from v0.6.0
 	@hack/install image run lxd test postgresql-18
 	$(call kind_images,kinds/postgresql)
-	$(E2E) -run '$(or $(RUN),TestMajorUpgrade)' -databases
+	$(E2E) -run '$(or $(RUN),TestMajorUpgrade)' -databases $(E2E_FLAGS)
 
 .PHONY: conformance-kubernetes
 # A part gets a new cluster, because a run leaves out the tests that its cluster has passed.

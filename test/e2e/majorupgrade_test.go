@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"flag"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -18,6 +19,8 @@ const (
 	// indexFiles prints a number for each index, which changes when it is rebuilt.
 	indexFiles = "SELECT pg_relation_filenode('by_icu'), pg_relation_filenode('by_libc'), pg_relation_filenode('by_bytes')"
 )
+
+var givenImage18 = flag.String("image-18", "", "`file` of an image with PostgreSQL 17 and 18 (default: one with conda-forge's 18)")
 
 // TestMajorUpgradeOfRelease takes a cluster of v0.6.0 from PostgreSQL 17 to 18, after two attempts that must change nothing.
 func TestMajorUpgradeOfRelease(t *testing.T) {
@@ -65,6 +68,10 @@ func TestMajorUpgradeAlone(t *testing.T) {
 // buildImage18 builds an image with both versions, as the manual does.
 func buildImage18(t *testing.T) string {
 	t.Helper()
+	if *givenImage18 != "" {
+		return *givenImage18
+	}
+
 	cache, dir := os.Getenv("PLEIAD_IMAGE_CACHE"), t.TempDir()
 	if cache == "" {
 		t.Skip("run it with `make test-major-upgrade`")
@@ -98,8 +105,8 @@ CREATE UNIQUE INDEX by_icu ON words (word COLLATE phonebook);
 CREATE INDEX by_libc ON words (word COLLATE german);
 CREATE INDEX by_bytes ON words (word)`)
 
-	// One collation is as if another C library had sorted its index. The test's 18 really has another ICU.
-	d.on(t, d.holder(t), psqlAsRoot+`-d app -c "UPDATE pg_collation SET collversion = '2.27' WHERE collname = 'german'"`)
+	// These collations are as if other libraries had sorted their indexes.
+	d.on(t, d.holder(t), psqlAsRoot+`-d app -c "UPDATE pg_collation SET collversion = '2.27' WHERE collname IN ('german', 'phonebook')"`)
 	u.indexes, u.backup = d.sql(t, indexFiles), d.backUp(t)
 	return u
 }
@@ -210,6 +217,7 @@ func (u *majorUpgrade) upgrade(t *testing.T) {
 func (u *majorUpgrade) keepSlot(t *testing.T) {
 	d := u.d
 	subscribe(t, d)
+	d.repeat(t, "state r", `sql -d mirror -c "SELECT 'state ' || srsubstate::text FROM pg_subscription_rel"`)
 	d.expect(t, "stopped", `sql -d mirror -c 'ALTER SUBSCRIPTION mirror DISABLE' && echo stopped`)
 	d.sql(t, "INSERT INTO events VALUES ('while it was down')")
 

@@ -47,7 +47,7 @@ WHERE d.datname = current_database() AND indexrelid >= 16384 AND i.relkind = 'i'
 SQL
 }
 
-# pg_upgrade OPTION explains a failure with the first paragraph of its complaint, and the first objects in its lists.
+# pg_upgrade OPTION explains a failure with the first sentence of its complaint, and the first objects in its lists.
 pg_upgrade() {
   options="-c config_file=$work/settings"
   as_postgres "$newest_bin/pg_upgrade" "$1" --no-sync --jobs "$(nproc)" --socketdir "$work" --old-options "$options" --new-options "$options" \
@@ -56,13 +56,14 @@ pg_upgrade() {
   cat "$work/report" >&2
   cd "$work"/converted/pg_upgrade_output.d/*/ || true
   errors=$(cat log/pg_upgrade_dump*.log log/pg_upgrade_utility.log 2>/dev/null | grep -m 1 -oP '(ERROR|FATAL): +\K.*') || true
-  complaint=$(sed '/^Failure, exiting/d' "$work/report" | awk '/(fatal|failure\*?)$/ { text = ""; next } /  ok$/ { text = ""; next } { text = text " " $0 }
-    END { sub(/\.  .*/, "", text); print text }')
+  complaint=$(awk '/^Failure, exiting/ { exit } /(fatal|failure\*|  ok)$/ { text = ""; next } { text = text " " $0 }
+    END { sub(/\. .*/, "", text); print text }' "$work/report")
   objects=$(cat ./*.txt 2>/dev/null | head -n 3) || true
 
   advice="change or drop these objects"
   ! grep -q 'could not load library' <<<"$objects" || advice="drop that extension, or ask an operator for an image that has it for both versions"
   ! grep -q 'has not consumed the WAL' <<<"$objects" || advice="stop the writes until the slot's subscriber has caught up"
+  ! grep -q 'subscription' <<<"$complaint" || advice="wait until each subscription has copied its tables"
   decline "pg_upgrade refuses: ${errors:-$complaint}${objects:+: $objects}" "$advice"
 }
 
