@@ -97,7 +97,7 @@ var Types = []Type{
 		Name: "UpToDate", Of: "cluster", IsNote: true,
 		Meaning: "Nodes are from [an earlier release](../operate/upgrade.md#nodes-of-an-earlier-release) (`OlderNodes`), a change of version was canceled (`UpgradeCanceled`), " +
 			"or a [major upgrade](../use/major-upgrades.md) has ended before its conversion (`NotConverted`).",
-		Action:  "run 'pleiad cluster change-version CLUSTER' with a current image when it suits you",
+		Action: "run 'pleiad cluster change-version CLUSTER' with a current image when it suits you",
 	},
 	{
 		Name: "EtcdReady", Of: "cluster with [etcd nodes](../use/clusters.md#where-a-clusters-etcd-runs)",

@@ -151,7 +151,9 @@ func (u *majorUpgrade) refuseRehearsal(t *testing.T) {
 	}
 	d.testRestore(t)
 
-	d.on(t, d.standbys(t)[0], "systemctl stop patroni; rm -r /data/postgresql; systemctl start patroni") // it must copy 17, and start that
+	emptied := d.standbys(t)[0] // it must copy 17, and start that
+	d.on(t, emptied, "systemctl stop patroni; rm -r /data/postgresql; systemctl start patroni")
+	d.awaitOn(t, emptied, psqlAsRoot+"-d app -c 'TABLE words LIMIT 1'")
 	d.verify(t, "copied")
 	u.expectVersion(t, "17")
 }

@@ -57,7 +57,7 @@ pg_upgrade() {
   cd "$work"/converted/pg_upgrade_output.d/*/ || true
   errors=$(cat log/pg_upgrade_dump*.log log/pg_upgrade_utility.log 2>/dev/null | grep -m 1 -oP '(ERROR|FATAL): +\K.*') || true
   complaint=$(awk '/^Failure, exiting/ { exit } /(fatal|failure\*|  ok)$/ { text = ""; next } { text = text " " $0 }
-    END { sub(/\. .*/, "", text); print text }' "$work/report")
+    END { sub(/.*Your installation/, "Your installation", text); sub(/\. .*/, "", text); print text }' "$work/report")
   objects=$(cat ./*.txt 2>/dev/null | head -n 3) || true
 
   advice="change or drop these objects"
