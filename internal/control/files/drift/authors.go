@@ -58,7 +58,13 @@ func usersOf(tasks []*model.Task, match func(*model.Task) bool) (users []string)
 	return slices.Compact(users)
 }
 
-func lastEvent(t *model.Task) int64 { return max(t.QueuedTime, t.EndTime) }
+// lastEvent is later for a task's end than for its start, even if both were in one millisecond. A comparison can come between them.
+func lastEvent(t *model.Task) int64 {
+	if t.State.Finished() {
+		return max(t.QueuedTime+1, t.EndTime)
+	}
+	return t.QueuedTime
+}
 
 // latest returns an empty task if there is none.
 func latest(tasks []*model.Task) *model.Task {
