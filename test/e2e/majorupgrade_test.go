@@ -168,8 +168,8 @@ func (u *majorUpgrade) intercept(t *testing.T, program, code string) (undo func(
 
 // failToStart lets the conversion succeed, but not the start of its result.
 func (u *majorUpgrade) failToStart(t *testing.T) {
-	undo := u.intercept(t, "postgres", `[[ "$*" != *'-D /data/postgresql'* ]] || exit 1`)
-	u.fail(t, "/primary")
+	undo := u.intercept(t, "postgres", `[[ "$*" != *'-D /data/postgresql'* ]] || { echo 'FATAL: not today' >&2; exit 1; }`)
+	u.fail(t, "does not start: not today")
 	undo()
 	u.d.onAll(t, "test ! -e /data/unconverted && test ! -e /data/converting")
 }

@@ -20,6 +20,8 @@ has_served() {
   [ "$(state_of $data)" = 'in production' ] || [ "$(control_of $data 'Latest checkpoint location')" != "$(<$aside/pleiad.converted)" ]
 }
 
+first_complaint() { journalctl --quiet --unit patroni.service --since -90s --output cat | sed -nE 's/.*(FATAL|PANIC): +/: /p' | head -n 1 || true; }
+
 # put_back makes the old data the node's own again.
 put_back() {
   systemctl stop patroni.service
@@ -43,7 +45,7 @@ reopen() {
 
 # go_back turns a failure into a refusal, unless it is too late for that.
 go_back() {
-  status=$? abandoned=
+  status=$? abandoned='' cause=$(tail -n 1 $errors)
   exec 2>&3
   cat $errors >&2
   stop_replay immediate 2>/dev/null || true
@@ -53,7 +55,7 @@ go_back() {
     if [ -e $data/PG_VERSION ]; then
       has_served || systemctl stop patroni.service
       ! has_served || { systemctl start patroni.service && exit 1; }
-      abandoned=$(identifier_of $data)
+      abandoned=$(identifier_of $data) cause="the converted database does not start$(first_complaint)"
     fi
     put_back
   fi
@@ -61,7 +63,7 @@ go_back() {
   reopen "$abandoned"
   [ -z "$abandoned" ] || await etcdctl del "/lineage/$abandoned"
   await primary name
-  [ $status = 75 ] || decline "$(tail -n 1 $errors)" "see 'pleiad node logs $PLEIAD_NAME', remove the cause"
+  [ $status = 75 ] || decline "$cause" "see 'pleiad node logs $PLEIAD_NAME', remove the cause"
   exit 75
 }
 
