@@ -18,5 +18,6 @@ base=/data/postgresql/postgresql.base.conf
 grep -qF $settings $base || echo "include_if_exists '$settings'" >>$base
 sql "SELECT pg_reload_conf(), count(pg_terminate_backend(pid)) FROM pg_stat_activity
   WHERE backend_type = 'client backend' AND usename NOT IN ('postgres', 'rewinder', 'replicator', 'pleiad_rescue') AND $ending" >/dev/null
-# This frees old parts of the write-ahead log, and continues if it takes longer than the call.
-[ "$1" = normal ] || sql CHECKPOINT || true
+# This frees old parts of the write-ahead log, and continues if it takes longer than the call. The guard must not wait for it,
+# because a fast writer can use up the reserve in those seconds.
+[ "$1" = normal ] || { sql CHECKPOINT >/dev/null 2>&1 & }
