@@ -201,7 +201,8 @@ func TestConversionOutlivesItsTask(t *testing.T) {
 
 	w.scripts.Clear()
 	task := w.Finished(w.s.Clusters.ResumeCluster(t.Context(), w.cluster))
-	if task.State != model.TaskCompleted || !slices.ContainsFunc(task.Steps, func(s model.Step) bool { return s.Operation == model.StepConvert }) {
+	converts := slices.ContainsFunc(task.Steps, func(s model.Step) bool { return s.Operation == model.StepConvert })
+	if task.State != model.TaskCompleted || !converts {
 		t.Errorf("got %s, want a conversion", controltest.Describe(task))
 	}
 	w.awaitVersion("v2.0.0")

@@ -39,7 +39,8 @@ func TestApplyRepeatsAFailedMajorUpgrade(t *testing.T) {
 	for _, request := range []func(*client.Client) (*types.Task, error){
 		func(c *client.Client) (*types.Task, error) { return c.Clusters.ChangeVersion(t.Context(), id, change) },
 		func(c *client.Client) (*types.Task, error) {
-			return c.Clusters.CheckUpgrade(t.Context(), id, types.ClusterUpgradeCheckSpec{ClusterChangeVersionOperation: change, Start: true})
+			spec := types.ClusterUpgradeCheckSpec{ClusterChangeVersionOperation: change, Start: true}
+			return c.Clusters.CheckUpgrade(t.Context(), id, spec)
 		},
 	} {
 		if got := must(s.client().Preview(t.Context(), request)); !strings.Contains(strings.Join(got.Notes, " "), "is down while") {

@@ -116,7 +116,8 @@ func checkFormat(w *world) {
 		fail(ruleData, "the cluster's image cannot read its data")
 	}
 
-	if b, err := store.ClusterBackups.Get(w.store, w.newestBackup()); err == nil && w.saved[b.ID].isConverted() != (b.Version == nextMajor) {
+	b, err := store.ClusterBackups.Get(w.store, w.newestBackup())
+	if err == nil && w.saved[b.ID].isConverted() != (b.Version == nextMajor) {
 		fail(ruleData, "backup %s has version %s, but its data has another", b.Name, b.Version)
 	}
 }

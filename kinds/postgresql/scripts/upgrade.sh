@@ -96,7 +96,7 @@ upgrade_copy() {
   cd "$work" || exit
   old_bin=/usr/lib/postgresql/$(<old/PG_VERSION)/bin
   rm -f old/standby.signal old/postmaster.pid old/backup_manifest
-  problem=$(bin=$newest_bin check_parameters 2>&1) || decline "$problem" "change it with 'pleiad cluster update $PLEIAD_CLUSTER --set'"
+  problem=$(bin=$newest_bin check_parameters 2>&1) || decline "$problem" "change it with 'pleiad cluster update $PLEIAD_CLUSTER --set NAME=VALUE'"
 
   start "$work/old" "$old_bin"
   echo "SELECT rule FROM ($(orders true)) recorded" | in_databases | as_postgres tee orders >/dev/null
