@@ -248,7 +248,7 @@ func (u *majorUpgrade) useBackups(t *testing.T) {
 }
 
 func createWith18(t *testing.T, d database) {
-	d.inCopy(t, []string{"-i", image18}, func() {
+	d.inCopy(t, []string{"-k", "POSTGRESQL", "-i", image18}, func() {
 		d.expect(t, "18.", "sql -c 'CREATE EXTENSION pleiad' -c 'CREATE EXTENSION vector' -c 'SHOW server_version'")
 	})
 }
