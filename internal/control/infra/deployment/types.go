@@ -112,9 +112,12 @@ func CheckNodeImage(img *model.Image, t model.ClusterType) error {
 	case img.State == model.StateError:
 		return model.Errorf(model.CodeInvalidImageState, "the hosts have refused image %s", img.Name).
 			With("id", img.ID).WithAction("see why with 'pleiad image show %s', then delete it and create it again", img.ID)
-	case img.Node == nil || !strings.EqualFold(img.Node.ClusterType, string(t)):
+	case img.Node == nil:
 		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
 			With("id", img.ID).WithAction("build one with 'pleiad image build KIND'")
+	case !strings.EqualFold(img.Node.ClusterType, string(t)):
+		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
+			With("id", img.ID).WithAction("use it with the type %s, or choose another from 'pleiad image list'", strings.ToUpper(img.Node.ClusterType))
 	}
 	return nil
 }
