@@ -112,14 +112,20 @@ func CheckNodeImage(img *model.Image, t model.ClusterType) error {
 	case img.State == model.StateError:
 		return model.Errorf(model.CodeInvalidImageState, "the hosts have refused image %s", img.Name).
 			With("id", img.ID).WithAction("see why with 'pleiad image show %s', then delete it and create it again", img.ID)
-	case img.Node == nil:
-		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
-			With("id", img.ID).WithAction("build one with 'pleiad image build KIND'")
-	case !strings.EqualFold(img.Node.ClusterType, string(t)):
-		return model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
-			With("id", img.ID).WithAction("use it with the type %s, or choose another from 'pleiad image list'", strings.ToUpper(img.Node.ClusterType))
+	case img.Node == nil || !strings.EqualFold(img.Node.ClusterType, string(t)):
+		return unfitImage(img, t)
 	}
 	return nil
+}
+
+// unfitImage refuses an image that is for another type, or for no cluster at all.
+func unfitImage(img *model.Image, t model.ClusterType) error {
+	refusal := model.Errorf(model.CodeInvalidImageState, "image %s is not a node image for clusters of type %s", img.Name, t).
+		With("id", img.ID)
+	if img.Node == nil {
+		return refusal.WithAction("build one with 'pleiad image build KIND'")
+	}
+	return refusal.WithAction("choose another from 'pleiad image list'; this one is for the type %s", strings.ToUpper(img.Node.ClusterType))
 }
 
 // addFlavors creates the default flavors of a kind, except those that exist.
