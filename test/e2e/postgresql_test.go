@@ -131,7 +131,7 @@ systemd-run --unit load sh -c "while sleep 1; do `+psqlAsRoot+`-c 'SELECT pg_swi
 }
 
 func upgradeToBadImages(t *testing.T, d database) {
-	d.b.refuse(t, "choose an image of v17.x", "cluster", "change-version", d.name, "-i", d.uploadBroken(t, "v18.0.0"))
+	d.b.refuse(t, "choose an image of v17.x", "cluster", "change-version", d.name, "-i", d.uploadBroken(t, "v16.0.0"))
 	d.b.run(t, time.Minute, "cluster", "change-version", d.name, "-i", d.uploadBroken(t, "v17.99.0"), "--no-wait")
 	d.b.run(t, 5*time.Minute, "task", "cancel", awaitProgress(t, d.b, d.name, "Wait until the server serves"))
 }
