@@ -182,7 +182,7 @@ func restoreWithoutNode(t *testing.T, d database) {
 // restoreReleasedBackup takes a backup with the script of v0.5.0.
 func restoreReleasedBackup(t *testing.T, d database) {
 	image := d.uploadChanged(t, "v17.0.1", func(files map[string]string) {
-		files["kind.yaml"] = regexp.MustCompile(`(?m)^ *(backups|unpack|testRestore): .*\n`).ReplaceAllString(files["kind.yaml"], "")
+		files["kind.yaml"] = regexp.MustCompile(`(?m)^ *(backups|unpack|beforeTest|testRestore): .*\n`).ReplaceAllString(files["kind.yaml"], "")
 		files["scripts/backup.sh"] = string(must(exec.CommandContext(t.Context(), "git", "show", "b072acc:kinds/postgresql/scripts/backup.sh").Output()))
 	})
 	d.b.run(t, 15*time.Minute, "cluster", "create", "-n", "released", "-k", "POSTGRESQL", "-i", image, "-v", "small", "--role", "server=1", "--data-disk-size", "1")
