@@ -12,7 +12,7 @@ echo "UUID=$uuid / ext4 defaults,x-systemd.growfs 0 1" >rootfs/etc/fstab
 # fails on busy hosts, and interfaces that keep their names can be configured at once.
 cat >rootfs/boot/grub.cfg <<END
 search.fs_uuid $uuid root
-linux /vmlinuz root=UUID=$uuid ro rootwait console=tty0 console=ttyS0,115200 quiet no_timer_check net.ifnames=0
+linux /vmlinuz root=UUID=$uuid ro rootwait console=tty0 console=ttyS0,115200 quiet panic=10 oops=panic no_timer_check net.ifnames=0
 initrd /initrd.img
 boot
 END
