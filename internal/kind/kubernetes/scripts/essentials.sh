@@ -70,8 +70,19 @@ lost_tokens() {
     echo "$accounts" >$checked
 }
 
+# An API server that has started without etcd knows no roles, and so refuses everything.
+etcd_is_down() {
+  [ -d /var/lib/etcd/member ] && ! timeout 5 busybox wget -q -Y off -O /dev/null http://127.0.0.1:2381/health 2>/dev/null
+}
+
 # Another check reports an API server that does not answer.
 found=$({ lost_roles && lost_objects && lost_tokens; } 2>&1)
-case $found in *"(Forbidden)"*) printf 'lost the rights of kubeadm:cluster-admins\nblind\n' && exit ;; esac
+case $found in
+  *"(Forbidden)"*)
+    etcd_is_down || echo "lost the rights of kubeadm:cluster-admins"
+    echo blind
+    exit
+    ;;
+esac
 echo "$found" | grep '^lost ' || exec "$@"
 timeout 10 "$@" || echo blind
