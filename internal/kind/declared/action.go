@@ -194,10 +194,18 @@ func (o operator) ActionProgress(v kind.View) kind.Progress {
 		return kind.Progress{State: model.TaskCompleted, Warnings: importWarnings(n.Node.Report.Result(stepAction).Output)}
 	case showsDuty(c, n, duty):
 		return nodestate.Progress(true, true, name+" is now "+duty)
-	case n.Clock.Age(*command) > time.Duration(command.Command.TimeoutSeconds)*time.Second+dutyWithin:
+	case isLateWithDuty(n, command):
 		return fail(model.Errorf(model.CodeNodeStepFailed, "node %s has run %s, but has not become %s", name, running.Name, duty))
 	}
 	return nodestate.Progress(true, false, "waiting until "+name+" is "+duty)
+}
+
+// isLateWithDuty reports whether a node has had enough time since the end of its command. Its clock
+// may be wrong, so the server's must agree.
+func isLateWithDuty(n *node, command *plan.Step) bool {
+	r, age := n.Node.Report.Result(command.ID), n.Clock.Age(*command)
+	ran, since := time.Duration(r.Ended-r.Started)*time.Millisecond, time.Duration(int64(n.Clock)-r.Ended)*time.Millisecond
+	return age > ran+dutyWithin && since > dutyWithin || age > time.Duration(command.Command.TimeoutSeconds)*time.Second+dutyWithin
 }
 
 // showsDuty reports whether users see that a node has a duty, and see no second primary.

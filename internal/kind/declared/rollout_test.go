@@ -217,8 +217,10 @@ func TestActionsChooseTheirNode(t *testing.T) {
 	clear(w.says)
 
 	w.View.Cluster.Action = &model.RunningAction{Name: "switchover", NodeID: "vm-demo-server-2", TaskID: "task"}
-	w.pass(time.Minute)
+	w.pass(30 * time.Second)
 	checkEqual(t, nil, o.ActionProgress(w.View).Message, "waiting until demo-server-2 is primary")
+	w.pass(time.Minute)
+	checkEqual(t, nil, o.ActionProgress(w.View).State, model.TaskError)
 	w.primary = 2
 	w.pass(2 * time.Second)
 	checkEqual(t, nil, o.ActionProgress(w.View).State, model.TaskCompleted)
