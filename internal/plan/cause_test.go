@@ -23,6 +23,10 @@ To see the stack trace of this error execute with --v=5 or higher
 error: error execution phase preflight: preflight checks failed
 To see the stack trace of this error execute with --v=5 or higher
 `, "[ERROR Port-6443]: Port 6443 is in use"},
+		{"kubeadm: ended while it waits", `[control-plane-check] Checking kube-apiserver at https://10.0.0.2:6443/livez
+[control-plane-check] Checking kube-scheduler at https://127.0.0.1:10259/livez
+[control-plane-check] kube-scheduler is healthy after 2.1s
+`, "kube-apiserver has not become healthy"},
 		{"kubeadm: the control plane does not start", `[kubelet-check] Initial timeout of 40s passed.
 
 Unfortunately, an error has occurred:
