@@ -264,6 +264,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Hosts.ExitMaintenance(ctx, id); return err },
 		func() error { _, err := c.Clusters.Delete(ctx, id); return err },
 		func() error { _, err := c.Clusters.VMs(ctx, id); return err },
+		func() error { _, err := c.Clusters.Check(ctx, id); return err },
 		func() error { _, err := c.Clusters.History(ctx, id); return err },
 		func() error { _, err := c.Projects.MonitoringCredential(ctx, id); return err },
 		func() error { _, err := c.Projects.DockerCredential(ctx, id); return err },

@@ -98,6 +98,11 @@ func (k Clusters) VMs(ctx context.Context, id string) ([]types.VM, error) {
 	return all[types.VM](ctx, k.c, at("clusters", id, "vms"))
 }
 
+// Check lists what is wrong with a cluster, and what to do about it.
+func (k Clusters) Check(ctx context.Context, id string) (*types.HealthReport, error) {
+	return get[types.HealthReport](ctx, k.c, at("clusters", id, "health"))
+}
+
 // History lists what happened to a cluster, the newest event first.
 func (k Clusters) History(ctx context.Context, id string) ([]types.ClusterEvent, error) {
 	return all[types.ClusterEvent](ctx, k.c, at("clusters", id, "history"))

@@ -183,6 +183,13 @@ test-reports: image ## replay public bug reports on real Kubernetes, Nomad and S
 	$(call kind_images,kinds/nomad kinds/swarm)
 	$(E2E) -run '$(or $(RUN),TestReports)' -reports
 
+.PHONY: test-advice
+test-advice: E2E_IMAGE = $(CORE_IMAGE)
+test-advice: core-image ## damage real clusters, and mend them with the command that their check prints
+	@hack/install run lxd test
+	$(call kind_images,kinds/swarm kinds/nomad kinds/postgresql)
+	$(E2E) -run '$(or $(RUN),TestAdvice)' -advice
+
 .PHONY: test-databases
 test-databases: core-image ## fill, damage and cut off real PostgreSQL and Valkey clusters
 	@hack/install run lxd test django

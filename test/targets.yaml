@@ -237,6 +237,17 @@ targets:
       - {name: kubernetes, minutes: 12, paths: +kubernetes test/e2e/reports_, with: {RUN: "TestReports/(kubernetes|first)"}}
       - {name: others, minutes: 15, paths: "+folder kinds/{nomad,swarm}/ test/e2e/reports_", with: {SKIP: "TestReports/(kubernetes|first)"}}
 
+  - target: test-advice
+    shows: after a crash loop, a damaged etcd, a lost quorum or a start that fails, the check has one finding, and its command mends the cluster
+    protects: repair
+    days: 30
+    waits: true
+    paths: +repair internal/{health,kind/programs}/ test/e2e/advice_
+    parts:
+      - {name: kubernetes, minutes: 18, paths: +kubernetes, with: {RUN: TestAdvice/kubernetes}}
+      - {name: quorum, minutes: 18, paths: +kubernetes, with: {RUN: TestAdvice/quorum}}
+      - {name: others, minutes: 18, paths: "+folder kinds/{nomad,postgresql,swarm}/", with: {SKIP: "TestAdvice/(kubernetes|quorum)"}}
+
   - target: race
     shows: the unit tests of the API and the command line, with the race detector
     protects: repair

@@ -101,6 +101,8 @@ type Cluster struct {
 	// Task that fills the volumes after the cluster's last restore, if that needed one.
 	VolumesTaskID string       `json:"volumesTaskId,omitempty"`
 	RestoreTests  RestoreTests `json:"restoreTests,omitzero"`
+	// Whether anything is wrong, as the cluster's check sees it.
+	Health *Health `json:"health,omitempty"`
 	// What the cluster is doing, and what waits for its turn. The state does not tell all of them apart.
 	Operations []ClusterOperation `json:"operations,omitempty"`
 	// Whether a change of version was canceled, so that nodes of the previous image stay.

@@ -24,6 +24,19 @@ type ClusterNode struct {
 	LastHeartbeatTime int64 `json:"lastHeartbeatTime,omitempty"`
 	// Services whose logs are most likely to explain a problem. The node has more.
 	Units []string `json:"units,omitempty"`
+	// Programs that have been restarted after they had ended by themselves.
+	Programs []ProgramRestarts `json:"programs,omitempty"`
+}
+
+// ProgramRestarts says how a program on a node has fared.
+type ProgramRestarts struct {
+	Name string `json:"name"`
+	// Since the node's boot for a service, and since its last change for a static pod.
+	Restarts int `json:"restarts"`
+	// Whether it keeps crashing.
+	Crashing bool `json:"crashing,omitempty"`
+	// The line of its log that most likely says why it last ended.
+	LastWords string `json:"lastWords,omitempty"`
 }
 
 // NodeLogQuery selects lines of a node's log.

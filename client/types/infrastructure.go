@@ -158,6 +158,8 @@ type Host struct {
 	State      HostState   `json:"state"`
 	Facts      HostFacts   `json:"facts,omitzero"`
 	Conditions []Condition `json:"conditions,omitempty"`
+	// Whether anything is wrong. Omitted until the host is registered.
+	Health *Health `json:"health,omitempty"`
 	// Tenant that the host is dedicated to.
 	TenantID string `json:"tenantId,omitempty"`
 	// Labels by which pools select the host.

@@ -64,6 +64,8 @@ type VM struct {
 	Error        *Error        `json:"error,omitempty"`
 	Conditions   []Condition   `json:"conditions,omitempty"`
 	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
+	// Whether its host runs it. Omitted if it is not meant to run, and has no problem.
+	Health *Health `json:"health,omitempty"`
 
 	others otherFields
 }

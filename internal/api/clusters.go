@@ -32,8 +32,9 @@ type Photon interface {
 	CreateCluster(ctx context.Context, projectID string, spec model.ClusterCreateSpec) (*model.Task, error)
 }
 
-// Observer is the service that knows how recent the conditions of a cluster are.
+// Observer is the service that knows the health of a cluster, and how recent its conditions are.
 type Observer interface {
+	Check(clusterID string) (model.HealthReport, error)
 	Observe(*model.Cluster) model.Cluster
 }
 

@@ -84,7 +84,7 @@ type mirror struct {
 	feed
 	hashes map[string]uint64 // by id; nil before the snapshot
 	digest uint64            // all hashes XORed; before the snapshot, what the client says it has
-	// stale has the clusters that the client has with a stale condition.
+	// stale has the clusters that the client has with a stale condition or a problem.
 	stale map[string]bool
 	// trimAt is the size at which the mirror is compared with a new snapshot, to drop old tasks.
 	trimAt int
@@ -122,7 +122,7 @@ func (m *mirror) set(id string, item json.RawMessage) (changed bool) {
 	} else {
 		if m.describe().kind == clusters.kind {
 			item = observedTimes.ReplaceAll(item, nil)
-			if bytes.Contains(item, unknownStatus) {
+			if bytes.Contains(item, unknownStatus) || bytes.Contains(item, firstProblem) {
 				m.stale[id] = true
 			}
 		}
@@ -135,6 +135,9 @@ func (m *mirror) set(id string, item json.RawMessage) (changed bool) {
 
 // unknownStatus is in each encoded cluster for which health.HasUnknown is true.
 var unknownStatus = []byte(`"status":"` + conditions.Unknown + `"`)
+
+// firstProblem is in each encoded cluster that is not healthy.
+var firstProblem = []byte(`"problem":"`)
 
 func (m *mirror) empty() { m.hashes, m.stale, m.digest = map[string]uint64{}, map[string]bool{}, 0 }
 
@@ -210,17 +213,21 @@ func (c *subscriber) update(ctx context.Context, b changes.Batch) error {
 	return err
 }
 
-// unconfirmed returns the client's clusters that have a stale condition, or had one when they were
-// sent. Only those can change without a change in the store.
+// unconfirmed returns the client's clusters that have a stale condition or a problem, or had one when
+// they were sent. Only those can change without a change of their own record.
 func (c *subscriber) unconfirmed(ctx context.Context, m *mirror) (ids []string) {
 	from := c.server.objects
 	for id := range m.hashes {
 		cl, err := clusters.source(from).Get(ctx, id)
-		if m.stale[id] || err == nil && from.observer != nil && conditions.HasUnknown(from.observer.Observe(cl)) {
+		if m.stale[id] || err == nil && from.observer != nil && isInDoubt(from.observer.Observe(cl)) {
 			ids = append(ids, id)
 		}
 	}
 	return ids
+}
+
+func isInDoubt(cl model.Cluster) bool {
+	return conditions.HasUnknown(cl) || cl.Health != nil && cl.Health.Status != model.HealthHealthy
 }
 
 func (c *subscriber) candidates(ctx context.Context, m *mirror) ([]string, error) {

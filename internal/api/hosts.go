@@ -6,6 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	conditions "github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -39,7 +40,7 @@ var hosts = &noun[model.Host]{
 	},
 	relate: func(ctx context.Context, from objects, v *model.Host) error {
 		d, err := theDeployment(ctx, from)
-		v.EffectiveCPUOvercommit = model.OvercommitOf(d, v)
+		v.EffectiveCPUOvercommit, v.Health = model.OvercommitOf(d, v), conditions.OfHost(v)
 		return err
 	},
 }

@@ -42,6 +42,15 @@ func insightRoutes(s *server) {
 		return answered(ctx, s, list, err)
 	})
 
+	o = clusters.op("checkCluster", "GET /v1/clusters/{id}/health", "List what is wrong with a cluster, and what to do about it")
+	huma.Register(s.huma, o, func(ctx context.Context, in *byID) (_ *answer[model.HealthReport], err error) {
+		var report model.HealthReport
+		if _, err = clusters.get(ctx, s.objects, in.ID); err == nil {
+			report, err = s.Observer.Check(in.ID)
+		}
+		return answered(ctx, s, report, err)
+	})
+
 	o = clusters.op("previewCluster", "POST /v1/projects/{id}/cluster-previews", "Show what a request for a cluster would do, without storing anything")
 	o = withRoute(whilePaused(withBody(o)), func(rt *route) { rt.readOnly = true })
 	huma.Register(s.huma, o, func(ctx context.Context, in *previewInput) (*answer[model.ClusterPreview], error) {

@@ -40,6 +40,7 @@ var table = []struct {
 	{"GET /v1/clusters/{id}/kubeconfig", clusterUsers, "/v1/clusters/cluster/kubeconfig", ""},
 	{"GET /v1/clusters/{id}/access/{file}", clusterUsers, "/v1/clusters/cluster/access/kubeconfig", ""},
 	{"POST /v1/projects/{id}/cluster-previews", projectWriters, "/v1/projects/project/cluster-previews", `{"name":"a","type":"KUBERNETES"}`},
+	{"GET /v1/clusters/{id}/health", clusterReaders, "/v1/clusters/cluster/health", ""},
 	{"GET /v1/clusters/{id}/history", clusterReaders, "/v1/clusters/cluster/history", ""},
 	{"GET /v1/clusters/{id}/usage", clusterReaders, "/v1/clusters/cluster/usage", ""},
 	{"GET /v1/hosts/{id}/usage", staff, "/v1/hosts/host/usage", ""},

@@ -79,6 +79,7 @@ var rules = map[string]rule{
 	"POST /v1/projects/{id}/docker/credentials": dockerRule,
 
 	"POST /v1/projects/{id}/cluster-previews": need(policy.Create, projects),
+	"GET /v1/clusters/{id}/health":            need(policy.View, clusters),
 	"GET /v1/clusters/{id}/history":           need(policy.View, clusters),
 	"GET /v1/clusters/{id}/usage":             need(policy.View, clusters),
 	"GET /v1/hosts/{id}/usage":                need(policy.View, hosts),

@@ -100,7 +100,7 @@ type Services struct {
 	Losses Losses
 	// Photon is optional. Without it, no request for a cluster defines a subnet.
 	Photon Photon
-	// Observer is optional. Without it, conditions are shown as they are stored.
+	// Observer is needed only for the check of a cluster. Without it, conditions are shown as they are stored.
 	Observer Observer
 	// Causes is optional. Without it, only the log has the causes of internal errors.
 	Causes Causes

@@ -6,6 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	conditions "github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/input/userdata"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
@@ -54,6 +55,11 @@ var vms = &noun[model.VM]{
 		v.Warnings = append(v.Warnings, userdata.Warnings(v.UserData)...)
 		v.Environment, v.UserData = nil, "" // these often contain secrets
 		v.Relocation = model.Relocation{}
+	},
+	relate: func(ctx context.Context, from objects, v *model.VM) error {
+		host, _ := hosts.source(from).Get(ctx, v.HostID) // one that is gone does not answer
+		v.Health = conditions.OfVM(v, host)
+		return nil
 	},
 }
 

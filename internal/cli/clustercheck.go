@@ -26,19 +26,14 @@ func clusterCheck(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		info, err := api.System.Version(ctx)
-		if err != nil {
-			return err
-		}
 
 		reports := []health.Report{}
 		for _, cl := range all {
-			facts, err := factsOf(ctx, api, &cl)
+			report, err := reportOf(ctx, api, &cl)
 			if err != nil {
 				return fmt.Errorf("check cluster %s: %w", cl.Name, err)
 			}
-			facts.UndoIsOff = info.UndoDays != nil && *info.UndoDays == 0
-			reports = append(reports, health.Check(facts))
+			reports = append(reports, report)
 		}
 		if err := printReports(s.out, reports); err != nil {
 			return err
@@ -68,18 +63,31 @@ func clustersToCheck(ctx context.Context, s *session, args []string) ([]types.Cl
 	return []types.Cluster{*found}, nil
 }
 
+func reportOf(ctx context.Context, api *client.Client, cl *types.Cluster) (health.Report, error) {
+	if cl.Health == nil { // a server of an earlier release gives no verdict
+		facts, err := factsOf(ctx, api, cl)
+		if err != nil {
+			return health.Report{}, err
+		}
+		return health.Check(facts), nil
+	}
+
+	report, err := api.Clusters.Check(ctx, cl.ID)
+	return convert.To[health.Report](report), err
+}
+
 func factsOf(ctx context.Context, api *client.Client, cl *types.Cluster) (f health.Facts, err error) {
 	nodes, err := api.Clusters.VMs(ctx, cl.ID)
 	if err != nil {
 		return f, err
 	}
-	f.Now, f.Cluster, f.Nodes = time.Now().UnixMilli(), convert.To[*model.Cluster](cl), convert.To[[]model.VM](nodes)
+	f.Now, f.Cluster, f.Nodes = time.Now().UnixMilli(), convert.To[*model.Cluster](cl), convert.To[[]*model.VM](nodes)
 	if cl.TaskID != "" || cl.State != types.ClusterReady {
 		tasks, err := api.Clusters.Tasks(ctx, cl.ID)
 		if err != nil {
 			return f, err
 		}
-		f.Tasks = convert.To[[]model.Task](tasks)
+		f.Tasks = convert.To[[]*model.Task](tasks)
 	}
 	k, err := kindOf(ctx, api, cl)
 	if errors.Is(err, types.ErrorOf(types.CodeInvalidImageState)) {
@@ -88,7 +96,7 @@ func factsOf(ctx context.Context, api *client.Client, cl *types.Cluster) (f heal
 		return f, err
 	}
 	backups, err := api.Backups.OfCluster(ctx, cl.ID)
-	f.Kind, f.Backups = convert.To[model.ClusterKind](k), convert.To[[]model.ClusterBackup](backups)
+	f.CanBackUp, f.Backups = k.Has(types.FeatureBackups), convert.To[[]*model.ClusterBackup](backups)
 	return f, err
 }
 

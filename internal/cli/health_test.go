@@ -57,6 +57,11 @@ func TestCheckAndWebhooks(t *testing.T) {
 		return stdout
 	}
 	wantAll(t, check("cluster", "check", "demo"), "Cluster demo has 1 problem", "RESIZE_CLUSTER: failed", "the disk is full", "then run 'pleiad cluster resume demo'")
+	wantAll(t, c.mustRun("", "cluster", "list"), "Health", "DEGRADED  1/2", "Not healthy: 1. To see why, run 'pleiad cluster check demo'")
+	wantAll(t, c.mustRun("", "host", "list")+c.mustRun("", "vm", "list"), "Health", "STARTED  HEALTHY")
+	if got := c.mustRun("", "-n", "cluster", "list") + c.mustRun("", "-n", "host", "list"); strings.Contains(got, "DEGRADED") || strings.Contains(got, "HEALTHY") {
+		t.Errorf("got %q, want the same columns as ever for scripts", got)
+	}
 	wantAll(t, check("-n", "cluster", "check"), "demo\tproblem\ttask\tRESIZE_CLUSTER\tfailed: ")
 	var reports []health.Report
 	if err := json.Unmarshal([]byte(check("cluster", "check", "-o", "json")), &reports); err != nil || len(reports) != 1 || reports[0].Healthy {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,6 +37,14 @@ var nodeColumns = []column[types.ClusterNode]{
 	{"Version", func(n types.ClusterNode) string { return n.Version }},
 	{"Problem", func(n types.ClusterNode) string { return n.Problem }},
 }
+
+var nodeRestarts = column[types.ClusterNode]{"Restarts", func(n types.ClusterNode) string {
+	var counts []string
+	for _, p := range n.Programs {
+		counts = append(counts, fmt.Sprintf("%s=%d", oneLine(p.Name), p.Restarts))
+	}
+	return strings.Join(counts, ",")
+}}
 
 func init() { register(forTenants, nodeCommand) }
 
@@ -74,7 +83,7 @@ func nodeList(s *session) *cobra.Command {
 		}
 		columns := nodeColumns
 		if s.out.format == formatTable { // people need no ids, and no empty columns
-			columns = slices.DeleteFunc(slices.Clone(columns[1:]), func(c column[types.ClusterNode]) bool {
+			columns = slices.DeleteFunc(slices.Insert(slices.Clone(columns[1:]), len(columns)-2, nodeRestarts), func(c column[types.ClusterNode]) bool {
 				return len(all) > 0 && !slices.ContainsFunc(all, func(n types.ClusterNode) bool { return c.value(n) != "" })
 			})
 		}

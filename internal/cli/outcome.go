@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/model"
 )
 
 // outcomes says what an operation did to its object. An entry without an underscore is for all
@@ -65,11 +66,30 @@ var verbAndNoun = regexp.MustCompile(`^([A-Z]+)_[A-Z_]+$`)
 
 // outcomeText tells a person what a completed task did.
 func outcomeText(task types.Task) string {
+	if text := nodeOutcome(task); text != "" {
+		return text + " of " + entityText(task)
+	}
+
 	format := cmp.Or(outcomes[task.Operation], outcomes[verbAndNoun.ReplaceAllString(task.Operation, "$1")])
 	if format == "" {
 		return fmt.Sprintf("Completed %s for %s", task.Operation, entityText(task))
 	}
 	return fmt.Sprintf(format, entityText(task))
+}
+
+// nodeOutcome says what a task did to one node of a cluster, or returns "".
+func nodeOutcome(task types.Task) string {
+	if len(task.Steps) == 0 {
+		return ""
+	}
+
+	switch options := task.Steps[0].Options; task.Operation {
+	case model.OpRestartNode:
+		return "Restarted node " + oneLine(options[model.OptionChange])
+	case model.OpReplaceNode:
+		return cmp.Or(oneLine(options[model.OptionSuccessor]), "A new node") + " has replaced node " + oneLine(options[model.OptionChange])
+	}
+	return ""
 }
 
 // entityText names the object of a task.

@@ -43,6 +43,8 @@ type resource[T, C any] struct {
 	fetched func(context.Context, *client.Client) column[T]
 	// forPeople are appended to the details in human-readable output.
 	forPeople []column[T]
+	// verdict is the zero value if the noun has no health.
+	verdict verdict[T]
 	// state returns an object's state, for the totals below the table; may be nil.
 	state func(T) string
 
@@ -163,11 +165,18 @@ func (r resource[T, C]) listCommand(s *session) *cobra.Command {
 
 // printAll prints a list of objects.
 func (r resource[T, C]) printAll(p *printer, items []T) error {
-	return printList(p, r.forOutput(p, r.columns, items...), items, r.state)
+	r.optional = append([]column[T]{r.verdict.column()}, r.optional...)
+	if err := printList(p, r.forOutput(p, r.columns, items...), items, r.state); err != nil {
+		return err
+	}
+
+	r.verdict.hint(p, items, r.ref)
+	return nil
 }
 
 // print prints the details of an object.
 func (r resource[T, C]) print(p *printer, v T) error {
+	r.optional = append([]column[T]{r.verdict.detail()}, r.optional...)
 	if r.details == nil {
 		return printObject(p, r.forOutput(p, r.columns, v), v)
 	}

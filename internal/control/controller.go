@@ -228,11 +228,11 @@ func New(cfg Config) *Controller {
 	}
 	causes := tasks.NewCauses(cfg.Store, cfg.Clock, cfg.Logger, cfg.Identity.ID)
 	base := tasks.Base{Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger, Causes: causes}
-	users := tasks.NewUserWriter(cfg.Store)
 	runner := reconcile.New(reconcile.Config{
-		Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger, Endpoints: cfg.NodeEndpoints, Workers: cfg.Workers,
+		Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger, Causes: causes, Endpoints: cfg.NodeEndpoints, Workers: cfg.Workers,
 		Replica: cfg.Replica, ReplicaName: cfg.ReplicaName, Version: cfg.Version, MachineIDs: cfg.MachineIDs,
 	})
+	users := runner.UserWriter()
 	ledger := ledger.New(base, cfg.Connectors)
 	sessions := hosts.NewSessions(base, cfg.Connectors, cfg.Identity.HostCertificate, cfg.Identity.HostKey)
 	files := images.NewFiles(base, cfg.Images, cfg.Peers, cfg.Replica, runner)
@@ -275,8 +275,8 @@ func New(cfg Config) *Controller {
 	onNodes := &mounts.Access{Core: core, Call: switchboard.Call, URLs: cfg.NodeEndpoints, Anchors: anchorsOf(cfg, cas)}
 	data := newDataParts(cfg, backupCore, vmReconciler, onNodes)
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
-	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport}
-	observed := observer.New(base, nodes.Tracker, cfg.Replica, runner.Alive)
+	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport, Replicas: runner}
+	observed := observer.New(base, nodes.Tracker, cfg.Replica, runner.Alive, core.Types().Describe)
 	monitor := &monitoring.Service{Base: base, Nodes: nodes, Observer: observed, Clusters: core}
 	core.AddOnInputs = map[string]func(*model.Cluster) (kind.AddOnInput, error){
 		"storage":              volumes.Input(nodes),

@@ -157,13 +157,18 @@ func TestSweepStartsStoppedVMs(t *testing.T) {
 	w := controltest.New(t, nil)
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(10), "h1")
-	w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
+	id := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
 	w.Stop()
 	stepper := w.Step()
 	w.Fleet.Host("h1").Crash()
 	stepper.Check(w.Hosts[0])
 	w.Fleet.Host("h1").SetDown(false)
 	stepper.Check(w.Hosts[0])
+	for _, v := range listNodes(w, id) {
+		if _, err := stepper.Reconcile(t.Context(), "vm", v.ID); err != nil {
+			t.Fatal(err)
+		}
+	}
 	h, err := store.Hosts.Get(w.Store, w.Hosts[0])
 	if err != nil {
 		t.Fatal(err)

@@ -144,7 +144,7 @@ func TestReplicasShareHeartbeats(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Clock.Advance(time.Minute)
-	b.Nodes.Tracker.ResetSilence("a node that was just started", b.Deployment.Now()) // makes b publish immediately
+	b.Nodes.Tracker.Launched("a node that was just started", b.Deployment.Now()) // makes b publish immediately
 	pollUntil(t, "the heartbeat to reach replica a", func() bool { return a.Nodes.Tracker.Silent(boot.NodeID, a.Deployment.Now()) < 70_000 })
 	const started = "a node that was just started"
 	pollUntil(t, "the reset to reach replica a", func() bool { return a.Nodes.Tracker.Silent(started, a.Deployment.Now()) < 70_000 })

@@ -1,8 +1,11 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -47,7 +50,7 @@ func (c *Controller) WatchTask(ctx context.Context, id string, changed func(mode
 	return context.Cause(ctx)
 }
 
-// Status reports the health of the controller, of the hosts, and of the other replicas.
+// Status reports the health of the controller, of the hosts, of the other replicas, and of the reconcilers.
 func (c *Controller) Status(ctx context.Context) (model.SystemStatus, error) {
 	hosts, _, err := store.Hosts.List(c.base.Store, store.Query{})
 	if err != nil {
@@ -104,5 +107,32 @@ func (c *Controller) Status(ctx context.Context) (model.SystemStatus, error) {
 		}
 		s.Components = append(s.Components, part)
 	}
-	return s, nil
+
+	failing, err := c.failingWork()
+	if len(failing) > 0 {
+		s.Status, s.Components = "PARTIAL_ERROR", append(s.Components, failing...)
+	}
+	return s, err
+}
+
+// failingWork has a component for each reconciler whose errors repeat, with the oldest of them.
+func (c *Controller) failingWork() (components []model.ComponentStatus, _ error) {
+	all, _, err := reconcile.Failures.List(c.base.Store, store.Query{})
+	if err != nil {
+		return nil, err
+	}
+
+	byNoun := map[string][]*reconcile.Failure{}
+	for _, f := range all {
+		byNoun[f.Noun] = append(byNoun[f.Noun], f)
+	}
+	for _, noun := range slices.Sorted(maps.Keys(byNoun)) {
+		f := slices.MinFunc(byNoun[noun], func(a, b *reconcile.Failure) int { return cmp.Compare(a.Since, b.Since) })
+		components = append(components, model.ComponentStatus{
+			Component: "work " + noun, Status: "ERROR",
+			Message: fmt.Sprintf("keeps failing for %s; for %s: %s", model.Count(len(byNoun[noun]), "object"), f.ObjectID, f.Cause.Message),
+			Stats:   map[string]string{"objects": fmt.Sprint(len(byNoun[noun])), "since": time.UnixMilli(f.Since).UTC().Format(time.RFC3339)},
+		})
+	}
+	return components, nil
 }

@@ -202,8 +202,8 @@ func TestStaleConditionsAreUnknown(t *testing.T) {
 
 	expect("after a start", "BackedUp=0 ObserverSilent=1 ")
 	announce("after a start", 0)
-	s.Nodes.Tracker.ResetSilence(observer, now())
-	expect("after a restart of the VM", "BackedUp=0 ObserverSilent=1 ")
+	s.Nodes.Tracker.Launched(observer, now())
+	expect("after a start of the VM", "BackedUp=0 ObserverSilent=1 ")
 	w.Clock.Advance(health.MaxAge + time.Second)
 	s.Nodes.Tracker.Heard(observer, now())
 	expect("without a pass", "BackedUp=0 NotReconciled=1 ")

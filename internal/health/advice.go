@@ -2,18 +2,19 @@ package health
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
 
 // Severity says whether a finding needs attention.
-type Severity string
+type Severity = model.HealthSeverity
 
 // Severities. A cluster that has only notes is healthy.
 const (
-	Problem Severity = "problem"
-	Note    Severity = "note"
+	Problem = model.HealthProblem
+	Note    = model.HealthNote
 )
 
 const (
@@ -48,4 +49,27 @@ func ActionOf(cl *model.Cluster, c model.Condition) string {
 
 func named(cl *model.Cluster, action string) string {
 	return strings.ReplaceAll(action, " CLUSTER", " "+cl.Name)
+}
+
+var backupCommand = regexp.MustCompile(`run '[^']*` + model.NewestBackup + `'`)
+
+// withBackup names a cluster's newest backup in an action that needs it. backup is nil if there is none.
+func withBackup(action string, backup *model.ClusterBackup) string {
+	switch {
+	case !strings.Contains(action, model.NewestBackup):
+		return action
+	case backup == nil:
+		return backupCommand.ReplaceAllString(action, "create a new cluster, because this one has no backup")
+	}
+	return strings.ReplaceAll(action, model.NewestBackup, backup.ID)
+}
+
+// NewestBackup returns the newest of a cluster's complete backups, or nil.
+func NewestBackup(cl *model.Cluster, backups []*model.ClusterBackup) (newest *model.ClusterBackup) {
+	for _, b := range backups {
+		if b.ClusterID == cl.ID && b.State == model.StateReady && (newest == nil || b.CreatedTime > newest.CreatedTime) {
+			newest = b
+		}
+	}
+	return newest
 }

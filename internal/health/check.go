@@ -25,35 +25,29 @@ type Facts struct {
 	Now int64
 	// Cluster is the result of Observe.
 	Cluster *model.Cluster
-	Nodes   []model.VM
+	Nodes   []*model.VM
 	// Tasks are the cluster's tasks, the oldest first.
-	Tasks []model.Task
+	Tasks []*model.Task
 	// Backups may include those of other clusters.
-	Backups []model.ClusterBackup
-	// Kind describes the cluster's type as its image has it. It is empty if that is not known.
-	Kind model.ClusterKind
+	Backups []*model.ClusterBackup
+	// CanBackUp is set if the cluster's type is known to have backups.
+	CanBackUp bool
 	// UndoIsOff is set if the installation keeps nothing that is deleted.
 	UndoIsOff bool
 }
 
-// Finding is one thing that is wrong with a cluster, or worth knowing.
-type Finding struct {
-	Severity Severity `json:"severity"`
-	// Kind is task, condition, add-on, node or backup.
-	Kind string `json:"kind"`
-	// Subject is the task's operation, the condition's type, or the name of the add-on or node.
-	Subject string `json:"subject"`
-	Message string `json:"message"`
-	Action  string `json:"action"`
+// The result of a check, and its parts.
+type (
+	Report  = model.HealthReport
+	Finding = model.HealthFinding
+)
+
+func problem(kind, subject, message, action string) Finding {
+	return Finding{Severity: Problem, Kind: kind, Subject: subject, Message: message, Action: action}
 }
 
-// Report is the result of a check.
-type Report struct {
-	ID      string `json:"id"`
-	Name    string `json:"name"`
-	Healthy bool   `json:"healthy"`
-	// Findings has the problems first.
-	Findings []Finding `json:"findings"`
+func note(kind, subject, message, action string) Finding {
+	return Finding{Severity: Note, Kind: kind, Subject: subject, Message: message, Action: action}
 }
 
 // Check lists what is wrong with a cluster, and what to do about it.
@@ -61,10 +55,15 @@ func Check(f Facts) Report {
 	all := f.task()
 	// Nobody expects a cluster to work before it is built, or while it is being deleted.
 	if state := f.Cluster.State; state != model.ClusterCreating && Watched(f.Cluster) && !NeverReady(f.Cluster) {
-		all = slices.Concat(all, oncePerNode(f.conditions(), f.nodes()), f.addOns(), f.backups(), f.undo())
+		conditions, nodes, others := f.conditions(), f.nodes(), slices.Concat(f.addOns(), f.backups(), f.undo())
+		if causes := f.causes(); len(causes) > 0 {
+			all = slices.Concat(f.withResults(causes, slices.Concat(conditions, nodes, others)), all)
+		} else {
+			all = slices.Concat(all, oncePerNode(conditions, nodes), others)
+		}
 	}
 	if i := slices.IndexFunc(f.Cluster.Conditions, lostQuorum); i >= 0 && Watched(f.Cluster) {
-		all = []Finding{f.findingOf(f.Cluster.Conditions[i])} // all others follow from it, and their advice would not work
+		all = append([]Finding{f.findingOf(f.Cluster.Conditions[i])}, f.causes()...) // all others follow, and their advice would not work
 	}
 	r := Report{ID: f.Cluster.ID, Name: f.Cluster.Name, Healthy: true, Findings: []Finding{}}
 	for _, severity := range []Severity{Problem, Note} {
@@ -88,11 +87,11 @@ func (f Facts) task() []Finding {
 	if cl.TaskID == "" && cl.State == model.ClusterReady {
 		return nil
 	}
-	running := Finding{Note, "task", string(cl.State), "in progress", named(cl, "see 'pleiad cluster tasks CLUSTER'")}
+	running := note("task", string(cl.State), "in progress", named(cl, "see 'pleiad cluster tasks CLUSTER'"))
 	if cl.State == model.ClusterCreating || cl.State == model.ClusterPendingDelete {
 		running.Severity = Problem // it cannot be used
 	}
-	at := slices.IndexFunc(f.Tasks, func(t model.Task) bool { return t.ID == cl.TaskID })
+	at := slices.IndexFunc(f.Tasks, func(t *model.Task) bool { return t.ID == cl.TaskID })
 	if at < 0 {
 		return []Finding{running}
 	}
@@ -118,7 +117,7 @@ func (f Facts) task() []Finding {
 // failure describes the task that has left the cluster in an error state.
 func (f Facts) failure() Finding {
 	cl := f.Cluster
-	failed := Finding{Problem, "task", string(cl.State), "failed: " + cl.ErrorReason, named(cl, "remove the cause, and run 'pleiad cluster resume CLUSTER'")}
+	failed := problem("task", string(cl.State), "failed: "+cl.ErrorReason, named(cl, "remove the cause, and run 'pleiad cluster resume CLUSTER'"))
 	if cl.State == model.ClusterFatalError {
 		failed.Action = "delete the cluster, and create it again"
 	}
@@ -149,10 +148,10 @@ func thenResume(cl *model.Cluster, action string) string {
 func (f Facts) conditions() (all []Finding) {
 	for _, c := range f.Cluster.Conditions {
 		if c.Reason == model.ReasonMajorityOnOneHost {
-			all = append(all, Finding{Note, "condition", c.Type, c.Message, c.Action})
+			all = append(all, note("condition", c.Type, c.Message, c.Action))
 		}
 		severity := SeverityOf(c.Type)
-		if c.Status == True || severity == Note && Stale(c) || followsFromFailure(f.Cluster, c) {
+		if c.Status == True || severity == Note && Stale(c) || isCause(c) || followsFromFailure(f.Cluster, c) {
 			continue
 		}
 		all = append(all, f.findingOf(c))
@@ -163,9 +162,15 @@ func (f Facts) conditions() (all []Finding) {
 
 func (f Facts) findingOf(c model.Condition) Finding {
 	if c.AwaitsFirstBackup() && !f.Cluster.BackupSchedule.Disabled {
-		return Finding{Note, "condition", c.Type, c.Status + ": " + c.Message, "Pleiad takes one within five minutes"}
+		return note("condition", c.Type, c.Status+": "+c.Message, "Pleiad takes one within five minutes")
 	}
-	return Finding{Rate(c), "condition", c.Type, c.Status + ": " + cmp.Or(c.Message, c.Reason), ActionOf(f.Cluster, c)}
+
+	finding := problem("condition", c.Type, c.Status+": "+cmp.Or(c.Message, c.Reason), ActionOf(f.Cluster, c))
+	finding.Severity = Rate(c)
+	if b := NewestBackup(f.Cluster, f.Backups); b != nil && strings.Contains(c.Action, "--backup "+b.ID) {
+		finding.Message += "; the newest backup is " + spanText(f.since(b.CreatedTime)) + " old"
+	}
+	return finding
 }
 
 func lostQuorum(c model.Condition) bool { return c.Reason == model.ReasonQuorumLost }
@@ -176,8 +181,8 @@ func (f Facts) addOns() (all []Finding) {
 		if h.Status == True {
 			continue
 		}
-		finding := Finding{Problem, "add-on", a.Name, strings.TrimSuffix(h.Reason+": "+h.Message, ": "),
-			cmp.Or(h.Action, named(f.Cluster, "look at its pods, and at its values in 'pleiad cluster add-on list CLUSTER'"))}
+		finding := problem("add-on", a.Name, strings.TrimSuffix(h.Reason+": "+h.Message, ": "),
+			cmp.Or(h.Action, named(f.Cluster, "look at its pods, and at its values in 'pleiad cluster add-on list CLUSTER'")))
 		if changing := a.Removing || h.Reason == model.AddOnPending; changing && f.since(h.Time) <= slowStep {
 			finding.Severity, finding.Action = Note, "wait for the change"
 		}
@@ -188,10 +193,10 @@ func (f Facts) addOns() (all []Finding) {
 
 func (f Facts) nodes() (all []Finding) {
 	for _, n := range f.Nodes {
-		if n.Deleting || n.PowerOff || ReadinessOf(f.Cluster, &n) != NodeNotReady {
+		if n.Deleting || n.PowerOff || ReadinessOf(f.Cluster, n) != NodeNotReady {
 			continue // it is being removed, or the condition NodesReady says why nothing is known
 		}
-		finding := Finding{Problem, "node", n.Name, notReady, named(f.Cluster, actionRepair)}
+		finding := problem("node", n.Name, notReady, named(f.Cluster, actionRepair))
 		if Failed(f.Cluster) && mentions(f.Cluster.ErrorReason, n.Name) {
 			continue
 		}
@@ -208,19 +213,17 @@ func (f Facts) nodes() (all []Finding) {
 
 func (f Facts) backups() []Finding {
 	cl := f.Cluster
-	if !f.Kind.Has(model.FeatureBackups) {
+	if !f.CanBackUp {
 		return nil
 	}
 	if cl.BackupSchedule.Disabled {
-		return []Finding{{Note, "backup", "Backups", "scheduled backups are off", named(cl, "turn them on with 'pleiad cluster backup schedule CLUSTER --on'")}}
+		return []Finding{note("backup", "Backups", "scheduled backups are off", named(cl, "turn them on with 'pleiad cluster backup schedule CLUSTER --on'"))}
 	}
 	var newest int64
-	for _, b := range f.Backups {
-		if b.ClusterID == cl.ID && b.State == model.StateReady {
-			newest = max(newest, b.CreatedTime)
-		}
+	if b := NewestBackup(cl, f.Backups); b != nil {
+		newest = b.CreatedTime
 	}
-	finding := Finding{Problem, "backup", "Backups", "the cluster has no backup", named(cl, actionBackUp)}
+	finding := problem("backup", "Backups", "the cluster has no backup", named(cl, actionBackUp))
 	interval := cl.BackupSchedule.Interval()
 	switch {
 	case newest == 0 && f.since(cl.CreatedTime) > backupGrace:
@@ -237,10 +240,13 @@ func (f Facts) undo() []Finding {
 		return nil
 	}
 	action := fmt.Sprintf("ask an operator to run 'pleiad deployment update --undo-days %d'", model.DefaultUndoDays)
-	return []Finding{{Note, "undo", "Undo", "undo is off, so deleted disks and volumes are gone at once", action}}
+	return []Finding{note("undo", "Undo", "undo is off, so deleted disks and volumes are gone at once", action)}
 }
 
 func spanText(d time.Duration) string {
+	if d < time.Minute {
+		return "less than a minute"
+	}
 	if d < 2*time.Hour {
 		return model.Count(int(d.Minutes()), "minute")
 	}

@@ -37,7 +37,7 @@ func TestObserve(t *testing.T) {
 	} {
 		condition := model.Condition{Type: "DNSReady", Status: c.status, ObserverID: c.observer, Time: changed}
 		stored := model.Cluster{State: c.state, Conditions: []model.Condition{condition, c.other}, AddOns: []model.ClusterAddOn{{Health: condition}}}
-		seen := Observe(stored, Evidence{now, c.reconciled, func(string) (string, int64) { return "demo-master-0", c.heard }})
+		seen := Observe(stored, Evidence{now, c.reconciled, func(string) (string, int64) { return "demo-master-0", c.heard }, nil})
 		got := seen.Conditions[0]
 		if got.Status+" "+got.Reason != c.want || got.ObservedTime != c.wantTime {
 			t.Errorf("%s: got %+v, want %s, observed at %d", name, got, c.want, c.wantTime)
@@ -59,9 +59,10 @@ func healthy() Facts {
 			Conditions: []model.Condition{{Type: conditionNodesReady, Status: True}},
 			AddOns:     []model.ClusterAddOn{{Name: "ingress", Health: model.Condition{Status: True}}},
 		},
-		Nodes:   []model.VM{{Meta: model.Meta{Name: "w0"}, State: model.VMStarted}},
-		Backups: []model.ClusterBackup{{Meta: model.Meta{CreatedTime: ago(time.Hour)}, ClusterID: "c", State: model.StateReady}},
-		Kind:    model.ClusterKind{Features: []model.KindFeature{model.FeatureBackups}},
+		Nodes:   []*model.VM{{Meta: model.Meta{Name: "w0"}, State: model.VMStarted}},
+		Backups: []*model.ClusterBackup{{Meta: model.Meta{CreatedTime: ago(time.Hour)}, ClusterID: "c", State: model.StateReady}},
+
+		CanBackUp: true,
 	}
 }
 
@@ -81,7 +82,7 @@ func TestReadiness(t *testing.T) {
 	} {
 		f := healthy()
 		f.Cluster.Conditions[0].Status, f.Cluster.NotReadyNodes, f.Nodes[0].State = c.nodesReady, c.notReady, c.state
-		if got := ReadinessOf(f.Cluster, &f.Nodes[0]); got != c.want {
+		if got := ReadinessOf(f.Cluster, f.Nodes[0]); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}
@@ -105,7 +106,7 @@ func TestCheck(t *testing.T) {
 	draining := func(d time.Duration) func(*Facts) {
 		return func(f *Facts) {
 			f.Cluster.State, f.Cluster.TaskID = model.ClusterResizing, "t"
-			f.Tasks = []model.Task{{ID: "t", Operation: "RESIZE_CLUSTER", Steps: []model.Step{{State: model.TaskStarted, StartedTime: ago(d), Progress: "budget db"}}}}
+			f.Tasks = []*model.Task{{ID: "t", Operation: "RESIZE_CLUSTER", Steps: []model.Step{{State: model.TaskStarted, StartedTime: ago(d), Progress: "budget db"}}}}
 		}
 	}
 	for name, c := range map[string]struct {
@@ -130,7 +131,7 @@ func TestCheck(t *testing.T) {
 		"no backup yet":       {func(f *Facts) { f.Backups, f.Cluster.CreatedTime = nil, ago(time.Minute) }, ""},
 		"overdue backup":      {func(f *Facts) { f.Backups[0].CreatedTime = ago(3 * time.Hour) }, "problem Backups the newest backup is 3 hours old, but one is due every 60 minutes"},
 		"backups off":         {func(f *Facts) { f.Backups, f.Cluster.BackupSchedule.Disabled = nil, true }, "note Backups scheduled backups are off"},
-		"backups unsupported": {func(f *Facts) { f.Backups, f.Kind.Features = nil, nil }, ""},
+		"backups unsupported": {func(f *Facts) { f.Backups, f.CanBackUp = nil, false }, ""},
 		"node that conditions name": {func(f *Facts) {
 			f.Nodes[0].State = model.VMStopped
 			set(model.Condition{Type: "ControlPlaneReady", Status: False, Message: "w0 is silent", Action: "wait"})(f)
@@ -139,7 +140,7 @@ func TestCheck(t *testing.T) {
 		"failed task": {func(f *Facts) {
 			cause := model.Errorf(model.CodeStateError, "no room").WithAction("make room")
 			f.Cluster.State, f.Cluster.ErrorReason = model.ClusterRecoverableError, cause.Error()
-			f.Tasks = []model.Task{{Operation: "RESIZE_CLUSTER", Steps: []model.Step{{Errors: []model.Error{*cause}}}}, {Operation: "SET_IAM_POLICY"}}
+			f.Tasks = []*model.Task{{Operation: "RESIZE_CLUSTER", Steps: []model.Step{{Errors: []model.Error{*cause}}}}, {Operation: "SET_IAM_POLICY"}}
 		}, "problem RESIZE_CLUSTER failed: no room / make room"},
 	} {
 		f := healthy()

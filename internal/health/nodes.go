@@ -22,7 +22,7 @@ const (
 func ReadinessOf(cl *model.Cluster, node *model.VM) Readiness {
 	nodes, listed := model.ConditionOf(cl.Conditions, conditionNodesReady), slices.Contains(cl.NotReadyNodes, node.Name)
 	// While the control plane is observed, one silent node says nothing about the others.
-	onlyOthersSilent := nodes.Reason == "NodeSilent" && !listed && model.ConditionOf(cl.Conditions, "ControlPlaneReady").Status == True
+	onlyOthersSilent := nodes.Reason == "NodeSilent" && !listed && model.ConditionOf(cl.Conditions, conditionControlPlane).Status == True
 	switch {
 	case node.State != model.VMStarted || node.Deleting:
 		return NodeNotReady

@@ -39,6 +39,8 @@ type Evidence struct {
 	Reconciled int64
 	// Node returns the name of a node and the time of its last heartbeat.
 	Node func(id string) (name string, heard int64)
+	// Backup is the cluster's newest, or nil.
+	Backup *model.ClusterBackup
 }
 
 // Observe returns a cluster as users should see it: each condition has the time of its last
@@ -52,7 +54,7 @@ func Observe(cl model.Cluster, e Evidence) model.Cluster {
 	}
 	cl.Conditions, cl.AddOns = slices.Clone(cl.Conditions), slices.Clone(cl.AddOns)
 	for i, c := range cl.Conditions {
-		c.Action = named(&cl, c.Action)
+		c.Action = withBackup(named(&cl, c.Action), e.Backup)
 		cl.Conditions[i] = e.confirm(c)
 	}
 	for i, a := range cl.AddOns {

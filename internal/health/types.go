@@ -13,6 +13,8 @@ type Type struct {
 	Of, Meaning string
 	// IsNote is set if a cluster is healthy without it.
 	IsNote bool
+	// IsCause is set if it names why nodes do not work, so that its finding stands for the conditions that follow.
+	IsCause bool
 	// Action is the advice for a cluster whose condition has none of its own. CLUSTER stands for the cluster's name.
 	Action string
 }
@@ -28,7 +30,7 @@ func typeOf(name string) Type {
 // Types are the types of conditions that Pleiad sets.
 var Types = []Type{
 	{
-		Name: "ControlPlaneReady", Of: "cluster",
+		Name: conditionControlPlane, Of: "cluster",
 		Meaning: "The control plane, or one of its nodes, does not serve. [The reason](#reasons-for-nodes-that-are-not-ready) says which.",
 		Action:  actionNodes,
 	},
@@ -36,6 +38,14 @@ var Types = []Type{
 		Name: conditionNodesReady, Of: "cluster",
 		Meaning: "A node is [not ready](#reasons-for-nodes-that-are-not-ready). The message names it, and the cause if the node or the cluster knows it.",
 		Action:  actionNodes,
+	},
+	{
+		Name: model.ConditionNodesRunning, Of: "cluster", IsCause: true,
+		Meaning: "A [host cannot start a node](../use/repair.md#nodes-that-are-lost) (`CannotStart`), or has paused it (`PausedByHost`). It appears when that first happens.",
+	},
+	{
+		Name: model.ConditionProgramsRunning, Of: "cluster", IsCause: true,
+		Meaning: "A [program keeps crashing](../use/repair.md#programs-that-keep-crashing) on a node. The message has its last words. It appears when that first happens.",
 	},
 	{
 		Name: "DNSReady", Of: "cluster",
@@ -162,6 +172,11 @@ var Types = []Type{
 		Action:  "ask an operator to look at the server's log",
 	},
 	{
+		Name: model.ConditionProgressing, Of: "cluster, VM, disk, host, image, warm pool",
+		Meaning: "[An error repeats](../use/health.md#errors-that-repeat) in the server's work on it. The message names the work and the cause.",
+		Action:  "ask an operator to run 'pleiad system status'",
+	},
+	{
 		Name: model.ConditionAutoscaling, Of: "cluster with a range for a pool", IsNote: true,
 		Meaning: "The reason says what stops it; see [Autoscaling](../use/node-pools.md#autoscaling).",
 		Action:  "see the ranges of the pools with 'pleiad cluster pool list CLUSTER'",
@@ -178,7 +193,7 @@ var Types = []Type{
 	},
 	{
 		Name: "Healthy", Of: "add-on",
-		Meaning: "The reason is the add-on's [state](../use/add-ons.md#choosing-add-ons).",
+		Meaning: "The reason is the add-on's [state](../use/add-ons.md#choosing-add-ons). A [webhook](../use/health.md#the-request) gets it for a cluster whose problem is no condition.",
 	},
 	{
 		Name: model.ConditionFilled, Of: "warm pool",
@@ -202,7 +217,7 @@ var Types = []Type{
 	},
 	{
 		Name: "Running", Of: "VM",
-		Meaning: "The host has paused the VM, for example because its storage is full.",
+		Meaning: "It should run, but has stopped and is being started (`Stopped`), its host cannot start it (`CannotStart`), or has paused it (`PausedByHost`).",
 	},
 	{
 		Name: model.ConditionFilterUpdated, Of: "node",
@@ -225,7 +240,7 @@ var Types = []Type{
 		Meaning: "Its host is being evacuated, and it [cannot move](../hosts/moving-vms.md#if-a-vm-stays).",
 	},
 	{
-		Name: "Resized", Of: "VM",
+		Name: "Resized", Of: "VM", IsNote: true,
 		Meaning: "The VM will get its new flavor when it starts.",
 	},
 }

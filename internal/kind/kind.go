@@ -160,6 +160,8 @@ type Node struct {
 	Silent int64
 	// Missing is true if the host reports that the VM does not exist.
 	Missing bool
+	// Halt says why the VM does not run, if its host has said so since the last heartbeat. Otherwise it is zero.
+	Halt model.Condition
 	// HostSilent is true if the VM's host does not answer, or has failed for some time to
 	// power off the VM.
 	HostSilent bool
@@ -239,6 +241,10 @@ type Decision struct {
 	Conditions []model.Condition
 	// NotReady has the names of the wanted nodes that do not work yet, or any more.
 	NotReady []string
+	// Workloads is the cluster's new record of its workloads, or nil if that stays as it is.
+	Workloads *model.WorkloadCheck
+	// Silent has the ids of the nodes that have stopped reporting.
+	Silent []string
 	// ToEvacuate has the names of the wanted nodes that must leave their hosts.
 	ToEvacuate []string
 	// Duties has the VM.Duty of the nodes that have one, by id.

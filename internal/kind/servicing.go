@@ -1,5 +1,7 @@
 package kind
 
+import "github.com/pleiad/pleiad/internal/model"
+
 // Serviceable is a Kind or an Operator that knows whether a cluster can spare a node.
 type Serviceable interface {
 	// Service returns what the kind knows about the nodes of a view, by id.
@@ -24,6 +26,8 @@ type NodeService struct {
 	Problem string
 	// RestartRisk and ReplaceRisk are errors for users, if the cluster cannot spare the node now.
 	RestartRisk, ReplaceRisk error
+	// Programs are those that have been restarted.
+	Programs []model.ProgramRestarts
 	// LogFiles has glob patterns for the logs that are not in the journal, by the name of their program.
 	LogFiles map[string]string
 }

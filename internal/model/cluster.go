@@ -127,10 +127,16 @@ type Cluster struct {
 	RestoreTests RestoreTests        `json:"restoreTests,omitzero"`
 	RestoreTest  *RunningRestoreTest `json:"runningRestoreTest,omitempty" client:"-"`
 
+	// Health is computed for each answer.
+	Health *Health `json:"health,omitempty" doc:"Whether anything is wrong, as the cluster's check sees it."`
 	// Operations are computed for each answer.
 	Operations []ClusterOperation `json:"operations,omitempty" doc:"What the cluster is doing, and what waits for its turn. The state does not tell all of them apart."`
 	// NodesToEvacuate is observed.
 	NodesToEvacuate []string `json:"nodesToEvacuate,omitempty" client:"-" doc:"Names of the first 100 nodes that must leave their hosts, and have no successor yet."`
+	// SilentNodes is observed. It lets a server continue where the last one has stopped.
+	SilentNodes []string `json:"silentNodes,omitempty" client:"-" doc:"Ids of the first 100 nodes that have not reported for a minute."`
+	// Workloads is set from the start of a disruptive task until the cluster is ready again.
+	Workloads *WorkloadCheck `json:"workloadCheck,omitempty" client:"-"`
 	// Disruptions are written in the transaction that decides them.
 	Disruptions Disruptions `json:"disruptions,omitempty" client:"-" doc:"Why nodes are down or leaving."`
 	// PreviousSize is set from the start of a resize until the cluster is ready again.

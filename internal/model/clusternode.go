@@ -8,6 +8,9 @@ const (
 	OpReplaceNode = "REPLACE_NODE"
 )
 
+// OptionSuccessor is the key in Step.Options of the name of the node that replaces another.
+const OptionSuccessor = "successor"
+
 // CallRevision is the NodeRevision from which a node serves logs and shells.
 const CallRevision = 4
 
@@ -32,6 +35,16 @@ type ClusterNode struct {
 	Problem           string   `json:"problem,omitempty" doc:"Why the node does not work, or what it is busy with."`
 	LastHeartbeatTime int64    `json:"lastHeartbeatTime,omitempty" doc:"Milliseconds since the Unix epoch."`
 	Units             []string `json:"units,omitempty" doc:"Services whose logs are most likely to explain a problem. The node has more."`
+
+	Programs []ProgramRestarts `json:"programs,omitempty" doc:"Programs that have been restarted after they had ended by themselves."`
+}
+
+// ProgramRestarts says how a program on a node has fared.
+type ProgramRestarts struct {
+	Name      string `json:"name"`
+	Restarts  int    `json:"restarts" doc:"Since the node's boot for a service, and since its last change for a static pod."`
+	Crashing  bool   `json:"crashing,omitempty" doc:"Whether it keeps crashing."`
+	LastWords string `json:"lastWords,omitempty" doc:"The line of its log that most likely says why it last ended."`
 }
 
 // NodeLogQuery selects lines of a node's log.

@@ -28,6 +28,7 @@ type RunningUpdate struct {
 	Flavors     map[string]string `json:"previousFlavors,omitempty" doc:"By the name of the pool, which is empty for the control plane."`
 	Pools       []Pool            `json:"previousPools,omitempty" doc:"Pools whose labels, taints or settings change."`
 	RollingBack bool              `json:"rollingBack,omitempty" doc:"Whether the nodes are returning to the previous values."`
+	StartedTime int64             `json:"startedTime,omitempty" client:"-" doc:"Milliseconds since the Unix epoch."`
 	// Held is a part of Cluster.Reserved that no node has. It lets a rollback succeed whatever the project's quota.
 	Held []QuotaLineItem `json:"held,omitempty" doc:"Quota that the project gets back when the update ends."`
 }

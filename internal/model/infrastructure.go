@@ -156,7 +156,9 @@ type Host struct {
 	State       HostState   `json:"state"`
 	Facts       HostFacts   `json:"facts,omitzero"`
 	Conditions  []Condition `json:"conditions,omitempty"`
-	TenantID    string      `json:"tenantId,omitempty" doc:"Tenant that the host is dedicated to."`
+	// Health is computed for each answer.
+	Health   *Health `json:"health,omitempty" doc:"Whether anything is wrong. Omitted until the host is registered."`
+	TenantID string  `json:"tenantId,omitempty" doc:"Tenant that the host is dedicated to."`
 
 	Labels map[string]string `json:"labels,omitempty" doc:"Labels by which pools select the host."`
 	UsedBy string            `json:"usedBy,omitempty" doc:"Tenant that has been root on the host. No other gets it until an operator releases it."`

@@ -86,6 +86,16 @@ func ConditionOf(conditions []Condition, kind string) Condition {
 	return Condition{}
 }
 
+// WithoutCondition returns the conditions that have another type.
+func WithoutCondition(conditions []Condition, kind string) (others []Condition) {
+	for _, c := range conditions {
+		if c.Type != kind {
+			others = append(others, c)
+		}
+	}
+	return others
+}
+
 // SetCondition returns conditions with c added or replaced. If the status is unchanged, the
 // condition keeps its time.
 func SetCondition(conditions []Condition, c Condition) []Condition {

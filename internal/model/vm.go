@@ -82,7 +82,7 @@ type VM struct {
 	PowerOff bool `json:"powerOff,omitempty" client:"-"`
 	// HostTask is the hypervisor's reference to the task that is creating the VM.
 	HostTask string `json:"hostTask,omitempty" client:"-"`
-	// RestartedTime is when the hypervisor last restarted the node while it was silent.
+	// RestartedTime is when the node last got time to boot: at a user's restart, or at its first start during a silence.
 	RestartedTime int64 `json:"restartedTime,omitempty" client:"-"`
 	// InstanceID is new for each copy, so that a late request for an earlier one cannot affect it.
 	InstanceID string `json:"instanceId,omitempty" doc:"Id of the VM on its host, once it has moved."`
@@ -93,6 +93,8 @@ type VM struct {
 	Error        *Error        `json:"error,omitempty"`
 	Conditions   []Condition   `json:"conditions,omitempty"`
 	RoleBindings []RoleBinding `json:"roleBindings,omitempty"`
+	// Health is computed for each answer.
+	Health *Health `json:"health,omitempty" doc:"Whether its host runs it. Omitted if it is not meant to run, and has no problem."`
 }
 
 // NodeDataDisk describes the persistent disk that a node needs.

@@ -29,6 +29,9 @@ func (r *Report) Secrets() (all []string) {
 	return all
 }
 
+// RestartPrefix starts the lines of an observation that quote the log of a program; see package programs.
+const RestartPrefix = "restarted "
+
 // HasExcerpts reports whether a report has errors or logs, which users will see.
 func (r *Report) HasExcerpts() bool { return len(r.excerpts()) > 0 }
 
@@ -47,6 +50,9 @@ func (r *Report) excerpts() []*string {
 	}
 	for i := range r.Observed {
 		all = append(all, &r.Observed[i].Error)
+		if strings.Contains("\n"+r.Observed[i].Output, "\n"+RestartPrefix) {
+			all = append(all, &r.Observed[i].Output)
+		}
 	}
 	return slices.DeleteFunc(all, func(text *string) bool { return *text == "" })
 }

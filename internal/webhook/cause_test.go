@@ -11,7 +11,7 @@ import (
 
 func TestOneCauseHasOneAdvice(t *testing.T) {
 	cause := model.Errorf(model.CodeStateError, "the unit is missing").WithAction("look at the node")
-	tasks := []model.Task{{Steps: []model.Step{{Errors: []model.Error{*cause}}}}}
+	tasks := []*model.Task{{Steps: []model.Step{{Errors: []model.Error{*cause}}}}}
 	const want = "look at the node; to go on, run 'pleiad cluster resume demo'"
 	for endpoint, wantEvents := range map[string]int{"": 1, "https://demo": 3} {
 		cl := model.Cluster{Meta: model.Meta{Name: "demo"}, State: model.ClusterRecoverableError, ErrorReason: cause.Error(), Endpoint: endpoint}

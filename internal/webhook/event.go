@@ -51,6 +51,8 @@ type Cluster struct {
 	ProjectID string `json:"projectId"`
 	// Project is "TENANT/PROJECT", because the names of clusters are unique only in a project.
 	Project string `json:"project"`
+	// Health is the verdict at the time of the event.
+	Health model.HealthStatus `json:"health,omitempty"`
 }
 
 // Sign returns the signature of a body that is sent at a time, in seconds since the Unix epoch.
@@ -68,7 +70,9 @@ func Changes(announced map[string]string, cl *model.Cluster, settling bool) (cha
 	if cl.Warm || cl.State == model.ClusterCreating || cl.State == model.ClusterPendingDelete {
 		return nil
 	}
-	for _, c := range cl.Conditions {
+
+	conditions := withVerdict(cl, announced[conditionHealthy] != "")
+	for _, c := range conditions {
 		if c.Status == cmp.Or(announced[c.Type], health.True) || settling && health.Stale(c) {
 			continue
 		}
@@ -82,11 +86,28 @@ func Changes(announced map[string]string, cl *model.Cluster, settling bool) (cha
 		changed = append(changed, c)
 	}
 	for _, gone := range slices.Sorted(maps.Keys(announced)) {
-		if model.ConditionOf(cl.Conditions, gone).Type == "" {
+		if model.ConditionOf(conditions, gone).Type == "" {
 			changed = append(changed, model.Condition{Type: gone, Status: health.True, Reason: "Removed", Message: "the condition no longer applies"})
 		}
 	}
 	return changed
+}
+
+// conditionHealthy stands for the problems that are no conditions, such as a task that waits or an add-on that fails.
+const conditionHealthy = "Healthy"
+
+// withVerdict returns a cluster's conditions. Unless one of them is a problem, it adds one for the verdict, which then stays until the cluster is healthy.
+func withVerdict(cl *model.Cluster, isAnnounced bool) []model.Condition {
+	isProblem := func(c model.Condition) bool { return c.Status != health.True && health.Rate(c) == health.Problem }
+	if cl.Health == nil || !isAnnounced && slices.ContainsFunc(cl.Conditions, isProblem) {
+		return cl.Conditions
+	}
+
+	verdict := model.Condition{Type: conditionHealthy, Status: health.True, Reason: "NoProblem", Message: "the cluster is healthy"}
+	if h := cl.Health; h.Status != model.HealthHealthy {
+		verdict.Status, verdict.Reason, verdict.Message, verdict.Action = health.False, "Problem", h.Problem, h.Action
+	}
+	return append(slices.Clip(cl.Conditions), verdict)
 }
 
 // chatEscaper keeps a cluster's messages from making links and mentions in a chat.

@@ -71,6 +71,7 @@ roles:
     complete: scripts/complete.sh
     survey: scripts/survey.sh
     review: scripts/review.sh
+    workloads: scripts/workloads.sh
     revive: {run: scripts/revive.sh, timeout: 400}
     demote: scripts/demote.sh
     forget: scripts/server-forget.sh

@@ -66,6 +66,7 @@ roles:
     missing: {run: scripts/missing.sh, args: '{{join " " .Roster.Names}}'}
     putBack: {run: scripts/merge.sh, title: Merge the entries of workers that joined again}
     review: scripts/review.sh
+    workloads: scripts/workloads.sh
     revive: {run: scripts/revive.sh, timeout: 300}
     mayRestart: "! grep -qs ENCRYPTED /var/lib/docker/swarm/certificates/swarm-node.key" # with autolock, a restart locks the manager
     demote: {run: scripts/demote.sh, title: "Demote {{.Subject.Name}} to a worker", args: "{{.Subject.Name}}"}

@@ -159,9 +159,9 @@ func restoreMachine(ctx context.Context, dir string, progress func(string)) erro
 			return nil
 		}
 		if users := otherUsers(); users != "" {
-			progress("keeping lxcfs and kernel settings: " + users + " on this machine may need them")
-			*m = machine{}
-			return nil
+			progress("keeping the kernel settings: " + users + " on this machine may need them")
+			*m = machine{LXCFS: m.LXCFS}
+			return m.releaseLXCFS(ctx, progress)
 		}
 		var errs []error
 		for key, value := range m.Before {
@@ -243,6 +243,10 @@ func (m *machine) startLXCFS(ctx context.Context, progress func(string)) error {
 	if err := os.MkdirAll(lxcfsMount, 0o755); err != nil {
 		return err
 	}
+	if err := m.LXCFS.Stop(ctx, unix.SIGTERM, 5*time.Second); err != nil { // it has outlived its mount
+		return err
+	}
+
 	progress("starting lxcfs")
 	log := filepath.Join(machineDir, "lxcfs.log")
 	m.LXCFS, err = process.Start(log, nil, "lxcfs", "--foreground", "--pidfile="+filepath.Join(machineDir, "lxcfs.pid"), lxcfsMount)
@@ -256,6 +260,18 @@ func (m *machine) startLXCFS(ctx context.Context, progress func(string)) error {
 		mounts, err := mountsUnder(lxcfsMount)
 		return len(mounts) > 0, err
 	})
+}
+
+// releaseLXCFS stops our lxcfs unless containers may use it. It then stays in the registry, so that a later daemon stops it.
+func (m *machine) releaseLXCFS(ctx context.Context, progress func(string)) error {
+	switch {
+	case m.LXCFS.PID == 0:
+		return nil
+	case containerMonitors() > 0:
+		progress("keeping lxcfs for the other containers")
+		return nil
+	}
+	return m.stopLXCFS(ctx)
 }
 
 func (m *machine) stopLXCFS(ctx context.Context) error {

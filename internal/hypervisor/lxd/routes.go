@@ -107,8 +107,11 @@ func claimRoutes(ctx context.Context, c *lxdapi.Client, routes string, add func(
 			return model.Errorf(model.CodeUnsupported, "the daemon cannot pass the floating addresses %s, because the bridge has no address in their subnet: %v", routes, err).
 				WithAction(actionNextHop)
 		}
-		if !routeExists(err) || attempt == attempts {
+		if !routeExists(err) {
 			return err
+		}
+		if attempt == attempts {
+			return leftoverRoute(routes, err)
 		}
 		select {
 		case <-ctx.Done():
@@ -119,6 +122,16 @@ func claimRoutes(ctx context.Context, c *lxdapi.Client, routes string, add func(
 			releaseForOthers(ctx, c, routes)
 		}
 	}
+}
+
+// leftoverRoute explains a route that no instance gives up. The API cannot remove it, because no instance has it.
+func leftoverRoute(routes string, refusal error) error {
+	all := strings.Split(routes, ",")
+	named := slices.IndexFunc(all, func(route string) bool { return strings.Contains(refusal.Error(), " "+route+" ") })
+	route := all[max(named, 0)]
+
+	return model.Errorf(model.CodeHypervisorError, "the host has a leftover route to the floating address %s, as after a crash of its daemon", route).
+		WithAction("as root on the host, run 'ip route del %s'", route)
 }
 
 // releaseForOthers releases the routes of an instance that was started without us, such as by a

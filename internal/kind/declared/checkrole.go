@@ -104,6 +104,7 @@ func (l *loader) checkRole(path string, r *role) {
 		{r.Missing != nil && r.PutBack == nil, "missing", "add putBack, which brings back what this script prints"},
 		{r.PutBack != nil && r.Missing == nil, "putBack", "add missing, which says when this script must run"},
 		{r.Revive != nil && !r.Votes && l.kind.spec.Defaults.Revive == nil, "revive", "this script is for the last voter of a quorum; add votes, or remove the script"},
+		{r.Workloads != nil && r.Group != model.GroupControlPlane && l.kind.spec.Defaults.Workloads == nil, "workloads", "only the control plane lists workloads"},
 		{r.Revoke != nil && r.Invite == nil, "revoke", "there is no invite that it could revoke"},
 		{r.Group == model.GroupService && r.Backup != nil && l.kind.spec.Defaults.Backup == nil, "backup", "only the control plane takes backups"},
 		{!r.hasLeader() && r.Votes && !l.kind.spec.Defaults.Votes, "votes", "only a control plane or a service can vote"},

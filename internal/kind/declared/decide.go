@@ -22,7 +22,7 @@ func (k *Kind) Decide(v kind.View) kind.Decision {
 	}
 	var egress []model.Condition
 	var issued bool
-	d := c.Decide(secrets, func(*kind.Decision) { egress, issued = c.setPlans(), true })
+	d := c.Decide(secrets, func(d *kind.Decision) { egress, issued = c.setPlans(d), true })
 	lifecycle.Retire(c.Cluster, &d, true)
 	s := reporter{c}
 	c.Report(&d, lifecycle.Status{Progress: s.progress(issued), Conditions: append(s.conditions(), egress...)})

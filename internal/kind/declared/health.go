@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
+	"github.com/pleiad/pleiad/internal/kind/programs"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
@@ -126,6 +127,14 @@ func (s software) Symptoms(n *node) lifecycle.Symptoms {
 		return lifecycle.Symptoms{}
 	}
 	return out
+}
+
+func (s software) Programs(n *node) (all []programs.Program) {
+	r := s.roleOf(n)
+	for _, service := range r.Services {
+		all = append(all, programs.Program{Name: strings.TrimSuffix(unitName(service.Unit), ".service"), KeepsData: r.hasLeader()})
+	}
+	return append(all, programs.Program{Name: strings.TrimSuffix(addressUnit, ".service")})
 }
 
 // isAuxiliary reports whether a node can serve without a unit.

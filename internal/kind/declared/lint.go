@@ -94,7 +94,7 @@ func (l *linter) access() {
 }
 
 // leaderScripts run only in a role that has a leader.
-var leaderScripts = strings.Fields("found configure invite revoke complete survey review backup unpack restore")
+var leaderScripts = strings.Fields("found configure invite revoke complete survey review workloads backup unpack restore")
 
 func (l *linter) role(r *role) {
 	if r.Votes && r.hasLeader() && r.Demote == nil && r.Forget == nil {

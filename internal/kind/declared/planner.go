@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
@@ -20,7 +21,7 @@ type planner struct {
 
 // setPlans sets the plans of all nodes, and returns the conditions about outbound access and metrics,
 // if there are any.
-func (c *cluster) setPlans() []model.Condition {
+func (c *cluster) setPlans(d *kind.Decision) []model.Condition {
 	p := &planner{cluster: c, updates: c.updateFiles()}
 	for _, g := range p.groups() {
 		leaving := p.Leaving(g)
@@ -45,6 +46,9 @@ func (c *cluster) setPlans() []model.Condition {
 	conditions = append(conditions, sendMetrics(c)...)
 	appendMend(c)
 	appendRestoreTest(c)
+	if c.ListsWorkloads && c.Control.Up() {
+		c.CheckWorkloads(d, c.kind.control().Workloads.exec(p.scopeOf(c.Control.Leader)))
+	}
 	return conditions
 }
 

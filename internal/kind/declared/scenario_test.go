@@ -45,6 +45,7 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 		s.w = newWorld(s.t, kindtest.Spec(args, func(c *model.Cluster, _, value string) {
 			c.ControlPlane.Count, _ = strconv.Atoi(value)
 		}))
+		s.w.IgnoresWorkloads = true
 	case "managers":
 		count, err := strconv.Atoi(args[0])
 		w.Resize("", count)

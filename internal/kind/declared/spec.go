@@ -155,6 +155,7 @@ type hooks struct {
 	Complete  *script `yaml:"complete"`
 	Survey    *script `yaml:"survey"`
 	Review    *script `yaml:"review"`
+	Workloads *script `yaml:"workloads"`
 	Backup    *script `yaml:"backup"`
 	Unpack    *script `yaml:"unpack"`
 	Restore   *script `yaml:"restore"`

@@ -115,12 +115,16 @@ type Interpreter struct {
 //	end-task                 ends the task, and sends the plans that result from that
 //	wait DURATION            advances the time
 //	missing NODE             the host reports that the VM does not exist
+//	cannot-start NODE TEXT   the VM is off, and its host fails to start it
+//	built-from-current NODE  the node has the cluster's image
 //	leave NODE               the node must leave its host
 //	content NODE STEP        prints the files of a step, or the arguments of its script
 //	sees NODE ID TEXT        an observation of the node prints this; a semicolon ends a line
 //	cannot-see NODE ID TEXT  an observation of the node fails
 //	lanes NODE               prints the steps that the node has yet to do, by lane, with their titles
 //	health                   decides, carries that out, and prints replacements and conditions that are not True
+//	advice CONDITION         prints the action of a condition
+//	check-workloads          tasks check the workloads from now on
 //	older-agents             the agents are those of a release without lanes
 //	cancel-upgrade           cancels the change of the image
 //	egress KEY=VALUE...      replaces the settings for outbound access:
@@ -171,6 +175,11 @@ func (in Interpreter) Execute(name string, args []string) ([]string, error) {
 		return nil, err
 	case "health":
 		return w.health()
+	case "check-workloads":
+		w.IgnoresWorkloads = false
+		return nil, nil
+	case "advice":
+		return []string{model.ConditionOf(w.Decide().Conditions, args[0]).Action}, nil
 	case "older-agents":
 		w.Agents.Older = true
 		return nil, nil
@@ -272,6 +281,10 @@ func (in Interpreter) executeOnNode(name string, n *kind.Node, args []string) er
 		simulation.SetObserved(n, plan.Observed{ID: args[1], Error: strings.Join(args[2:], " ")})
 	case "missing":
 		n.Missing = true
+	case "cannot-start":
+		n.Halt = model.Condition{Type: "Running", Status: "False", Reason: model.ReasonCannotStart, Message: strings.Join(args[1:], " ")}
+	case "built-from-current":
+		n.VM.SourceImageID, n.Image = w.View.Cluster.ImageID, w.View.Image
 	case "leave":
 		n.VM.Leaving = true
 	case "deleting":
@@ -334,6 +347,9 @@ func (w *World) Describe(d kind.Decision) []string {
 	}
 	for _, c := range d.Conditions {
 		say("%s=%s (%s)", c.Type, c.Status, c.Message)
+	}
+	if d.Workloads != nil {
+		say("workloads idle before: %q; stopped: %q", d.Workloads.Idle, d.Workloads.Stopped)
 	}
 	if d.Failed != nil {
 		say("FAILED   %v", d.Failed)

@@ -61,6 +61,7 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 			}
 		})
 		s.w = newWorld(spec)
+		s.w.IgnoresWorkloads = true
 		s.worlds[spec.Name] = s.w
 		if of != "" {
 			s.w.share(s.worlds[of])

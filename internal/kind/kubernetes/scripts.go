@@ -33,6 +33,8 @@ var (
 	certificateScript string
 	//go:embed scripts/preload.sh
 	preloadScript string
+	//go:embed scripts/workloads.sh
+	workloadsScript string
 )
 
 // asAdmin makes kubectl use the administrator's credentials.

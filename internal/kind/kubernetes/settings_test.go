@@ -37,7 +37,7 @@ func with(values map[string]string, pairs ...string) map[string]string {
 func (w *world) settingsCommand(name string, args []string) ([]string, error) {
 	c := w.View.Cluster
 	if c.Update == nil && slices.Contains([]string{"set", "set-pool", "mark"}, name) {
-		c.Update = &model.RunningUpdate{Settings: c.Settings, Pools: slices.Clone(c.Pools)}
+		c.Update = &model.RunningUpdate{Settings: c.Settings, Pools: slices.Clone(c.Pools), StartedTime: w.View.Now}
 		c.State, c.TaskID = model.ClusterResizing, fmt.Sprint("update-", w.View.Now)
 		w.View.Now++
 	}

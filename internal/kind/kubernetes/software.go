@@ -27,7 +27,8 @@ func newCluster(v *kind.View) *lifecycle.Cluster {
 func (s software) Traits() lifecycle.Traits {
 	return lifecycle.Traits{
 		ControlRole: RoleMaster, ServiceRole: RoleEtcd, Stateless: hasEtcdNodes(s.view.Cluster), EverUp: s.everUp(), Restorable: true,
-		Endpoint: endpointURL(s.view.Addresses[kind.EndpointAddress]), Removal: opRemove,
+		ListsWorkloads: true,
+		Endpoint:       endpointURL(s.view.Addresses[kind.EndpointAddress]), Removal: opRemove,
 		ControlNode: "control plane node", Quorum: "etcd", Force: "ignores disruption budgets and finalizers",
 	}
 }

@@ -30,6 +30,8 @@ type Cluster struct {
 	Budget    *Budget
 
 	software Software
+	// awaitsWorkloads is set while the task waits for CheckWorkloads.
+	awaitsWorkloads bool
 }
 
 // New compares the nodes of a view with the specs of the wanted ones, and finds the leaders.
@@ -42,7 +44,7 @@ func New(v *kind.View, specs []kind.NodeSpec, software Software) *Cluster {
 			continue
 		}
 		if n.Standing = software.Standing(n); n.Member || n.Up {
-			n.Symptoms = software.Symptoms(n)
+			n.Symptoms, n.Crash = software.Symptoms(n), c.crashOf(n)
 		}
 		if (recovery{c}).abandons(n) {
 			n.Up, n.Voter, n.Departure = false, false, Dismissed

@@ -37,7 +37,8 @@ type assessor struct{ *Cluster }
 func (c assessor) conditions(s Status) []model.Condition {
 	control, nodes := c.controlPlaneCondition(), c.nodesCondition(s.Obstacle)
 	outage(c).explain(&control, &nodes)
-	all := slices.Concat([]model.Condition{control, nodes}, s.Conditions, c.diskConditions(), c.spreadConditions(), c.upToDateConditions())
+	all := slices.Concat([]model.Condition{control, nodes}, s.Conditions,
+		c.haltConditions(), c.crashConditions(), c.diskConditions(), c.spreadConditions(), c.upToDateConditions())
 	for i := range all {
 		all[i].Time = c.View.Now
 	}
@@ -54,10 +55,12 @@ func (c assessor) controlPlaneCondition() model.Condition {
 	case !g.Up() && c.EverUp:
 		cond.Reason, cond.Action = "Lost", "start the control plane's hosts; if its nodes are gone, restore a backup or create a new cluster"
 	case !g.Up():
+	case isHalted(g.Leader):
+		cond.Reason, cond.Action = "NotServing", c.haltAdvice(g.Leader)
 	case !g.Responsive():
 		cond.Status, cond.Reason, cond.Action = "Unknown", "NodeSilent", actionSilent
 	case g.Leader.Unhealthy():
-		cond.Reason, cond.Action = "NotServing", cmp.Or(g.Leader.Symptoms.Advice, "read the console of "+g.Leader.Spec.Name+" if it does not recover")
+		cond.Reason, cond.Action = "NotServing", cmp.Or(g.Leader.Symptoms.Advice, "if it does not recover, read 'pleiad node logs "+g.Leader.Spec.Name+"'")
 	case g.Serving() < len(g.Wanted):
 		cond.Reason = "NodesMissing"
 		if n := g.Wanted.First((*Node).Troubled); n != nil {
@@ -74,10 +77,10 @@ func (c assessor) controlPlaneCondition() model.Condition {
 // nodesCondition describes the worst of the nodes: one that is lost, troubled, joining, or silent.
 func (c assessor) nodesCondition(obstacle string) model.Condition {
 	nodes := c.InCharge(c.Control, c.Wanted)
-	cond := nodestate.CountCondition(ConditionNodes, nodes.Count(ready), len(nodes), "nodes are Ready")
-	silent := c.Wanted.Where(func(n *Node) bool {
-		return n.Node != nil && n.Node.Report != nil && n.Health.Silence() >= 2*nodestate.SuspectAfter
-	})
+	silent := c.Wanted.Where(isSilent)
+	working := nodes.Count(func(n *Node) bool { return ready(n) && !isSilent(n) && !isHalted(n) })
+	cond := nodestate.CountCondition(ConditionNodes, working, len(nodes), "nodes are Ready")
+	halted, crashing := c.Wanted.First(isHalted), c.crashing().First(func(n *Node) bool { return slices.Contains(nodes, n) })
 	lost := silent.First(func(n *Node) bool { return lostReason(n) != "" })
 	troubled := nodes.First(func(n *Node) bool { return n.Troubled() && !slices.Contains(silent, n) })
 	joining := nodes.First(func(n *Node) bool { return !n.Member && n.Node != nil && n.Node.Report != nil })
@@ -85,9 +88,18 @@ func (c assessor) nodesCondition(obstacle string) model.Condition {
 	case lost != nil:
 		cond.Status, cond.Reason, cond.Message = "False", "NodeLost", fmt.Sprintf("node %s is lost: %s", lost.Spec.Name, lostReason(lost))
 		cond.Action = "wait for its replacement; the condition NodesReplaced says if there is no room"
+	case halted != nil:
+		cond.Status, cond.Reason, cond.Action = "False", ReasonDown, c.haltAdvice(halted)
+		cond.Message += "; " + halted.silence()
+	case crashing != nil && crashing.Symptoms.Advice == "":
+		cond.Reason, cond.Action = ReasonNotReady, c.crashAdvice(crashing)
+		cond.Message += "; " + crashing.Crash.On(crashing.Spec.Name)
 	case troubled != nil:
 		cond.Reason, cond.Action = cmp.Or(troubled.Complaint.Reason, ReasonNotReady), cmp.Or(troubled.Symptoms.Advice, actionRemedy)
 		cond.Message += "; " + troubled.Spec.Name + ": " + troubled.trouble()
+		if len(silent) > 0 {
+			cond.Message += "; " + silent[0].silence()
+		}
 	case len(silent) > 0:
 		cond.Status, cond.Reason, cond.Message, cond.Action = "Unknown", "NodeSilent", "node "+silent[0].silence(), actionSilent
 	case joining != nil:
@@ -100,6 +112,9 @@ func (c assessor) nodesCondition(obstacle string) model.Condition {
 	}
 	return c.Confirm(cond, c.Control.Sight, ReasonNotReady, ReasonDown, ReasonMissing)
 }
+
+// isSilent reports whether a node has stopped reporting.
+func isSilent(n *Node) bool { return HasReported(n) && n.Health.Silence() >= nodestate.SilentAfter }
 
 // upToDateConditions tells the owner about work on nodes that only they can start. There is no
 // condition if there has never been any.

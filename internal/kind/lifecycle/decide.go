@@ -32,7 +32,7 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 		if n.Member && settled {
 			n.MoveTo(nodestate.LaneNetwork, firewall.Step, egress.StepDNS, egress.StepTime, egress.StepFiles, egress.StepApply, egress.StepBack)
 		}
-		n.watchDisks(settled && c.View.Cluster.Restore == nil)
+		c.watch(n, settled && c.View.Cluster.Restore == nil)
 		n.Tell(&d)
 	}
 	return d

@@ -4,22 +4,37 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind/diskspace"
+	"github.com/pleiad/pleiad/internal/kind/programs"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// watchDisks adds the observation of its disks to a node that serves or is observed. A leader that is
+// watch adds the observation of its disks and programs to a node that serves or is observed. A leader that is
 // at its limit of observations does without for that time.
-func (n *Node) watchDisks(settled bool) {
+func (c *Cluster) watch(n *Node, settled bool) {
 	serving := settled && n.Wanted && n.Up
 	switch others := len(n.Plan.Observe); {
 	case others == 0 && !serving, others == plan.MaxObservations:
 	case n.Wanted:
-		n.Plan.Observe = append(n.Plan.Observe, diskspace.Observation(n.Spec.Workload, n.Spec.DataDisk.Path))
+		disks := diskspace.Observation(n.Spec.Workload, n.Spec.DataDisk.Path)
+		n.Plan.Observe = append(n.Plan.Observe, programs.Watch(disks, c.software.Programs(n)))
 	case n.Observes(diskspace.ObservationID): // a surplus node needs no new plan for this
 		told := n.Node.Plan.Observe
 		n.Plan.Observe = append(n.Plan.Observe, told[slices.IndexFunc(told, isDiskObservation)])
 	}
+}
+
+// restarts returns the programs that a node has restarted. It is empty unless the node reports.
+func (n *Node) restarts() []model.ProgramRestarts {
+	return programs.Restarts(n.Look(diskspace.ObservationID).Output)
+}
+
+func (c *Cluster) crashOf(n *Node) *programs.Crash {
+	restarts := n.restarts()
+	if len(restarts) == 0 {
+		return nil
+	}
+	return programs.FirstCrash(c.software.Programs(n), restarts)
 }
 
 func isDiskObservation(o plan.Observation) bool { return o.ID == diskspace.ObservationID }

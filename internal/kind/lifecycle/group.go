@@ -79,7 +79,9 @@ func (g *Group) Responsive() bool { return g.Up() && g.Leader.Health.Responsive(
 // Serving returns the number of wanted nodes that are up and are not known to have failed.
 func (g *Group) Serving() int { return g.Wanted.Count(serves) }
 
-func serves(n *Node) bool { return n.Up && !n.absent() && n.Symptoms.Cause == "" && !n.Unhealthy() }
+func serves(n *Node) bool {
+	return n.Up && !n.absent() && !isHalted(n) && n.Symptoms.Cause == "" && !n.Unhealthy()
+}
 
 // NextToJoin returns the node that may join now, or nil. Only one joins at a time, and only after
 // failed voters have been removed: another one that does not work would endanger the quorum.

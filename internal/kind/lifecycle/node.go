@@ -5,6 +5,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
+	"github.com/pleiad/pleiad/internal/kind/programs"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -22,6 +23,8 @@ type Node struct {
 	// Symptoms and Complaint are empty until the node has worked.
 	Symptoms  Symptoms
 	Complaint Complaint
+	// Crash is the first of its programs that keeps crashing, or nil. It calls for no remedy, because the node restarts the program.
+	Crash *programs.Crash
 
 	// Exit is why the node leaves, and Interruption why it is down for a while. Both may be nil.
 	Exit, Interruption *model.Disruption

@@ -30,7 +30,7 @@ func failed(n *Node) bool {
 	if n.alive() {
 		return n.Unhealthy()
 	}
-	return n.Health.Gone() || n.Complaint.Text != "" || witnesses(n.group).Every((*Node).Unhealthy)
+	return n.Health.Gone() || n.Health.HostFault() != "" || n.Complaint.Text != "" || witnesses(n.group).Every((*Node).Unhealthy)
 }
 
 func longAbsent(n *Node) bool { return n.absent() && failed(n) }
@@ -143,6 +143,9 @@ func (c outage) chooseSurvivors(groups []*Group, named []string) (r kind.Recover
 			return r, model.Errorf(model.CodeStateError, "cluster %s cannot continue from a node: %s", spec.Name, obstacle).WithAction("%s", c.advice(g))
 		case obstacle != "":
 			return kind.Recovery{Obstacle: obstacle}, nil
+		case len(named) == 0 && c.mayHaveLostData(fit[0]):
+			return r, model.Errorf(model.CodeStateError, "cluster %s cannot continue from a node: %s", spec.Name, fit[0].Crash.On(fit[0].Spec.Name)).
+				WithAction("if its data is damaged, pass --backup with one from 'pleiad cluster backup list %s'", spec.Name)
 		case mostReport && len(named) == 0 && spec.Recovery == nil:
 			return r, model.Errorf(model.CodeStateError, "most voters of cluster %s still report, so it may recover without loss", spec.Name).
 				WithAction("follow 'pleiad cluster check %s'; if their data is damaged, pass --backup, or --from with one of %s", spec.Name, listOf(fit.Names()))

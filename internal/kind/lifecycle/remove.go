@@ -40,7 +40,7 @@ func (c remover) mayLeave(n *Node) bool {
 		return false
 	case n.Health.Gone():
 		return true
-	case n.Node.VM.PowerOff, n.Health.LongSilent() && c.Budget.mayStop(n): // wait until it is powered off
+	case n.Node.VM.PowerOff, n.Health.CannotDrain() && c.Budget.mayStop(n): // wait until it is powered off
 		return false
 	}
 	return c.obstacle(n) == ""
@@ -57,6 +57,8 @@ func (c remover) obstacle(n *Node) string {
 		return "the backup that it is taking"
 	case c.Restoring && isUseful(n):
 		return "the restore"
+	case census(c).isUnnoted() && isUseful(n):
+		return "the list of the workloads"
 	case heritage(c).holds(n):
 		return "the transfer of its labels"
 	}
@@ -72,7 +74,9 @@ func (c remover) canTakeOver(successor, n *Node) bool {
 	case !outlivesJoin(n):
 		return HasReported(successor)
 	}
-	return hasJoined(successor) && (n.group != c.Control || holdsAddress(successor))
+
+	isWorse := successor.Crash != nil && n.Crash == nil
+	return hasJoined(successor) && !isWorse && (n.group != c.Control || holdsAddress(successor))
 }
 
 // isUseful reports whether a node still does its work.

@@ -31,10 +31,17 @@ func (c replacer) replacements() []kind.Replacement {
 	if n := c.Wanted.NextInTurn(func(n *Node) bool { return c.incurableReason(n) != "" }); n != nil {
 		return repair(n, c.incurableReason(n))
 	}
-	if n := c.Wanted.NextInTurn(func(n *Node) bool { return n.Health.MoveReason() != "" }); n != nil && c.mayMove() {
+	if n := c.Wanted.NextInTurn(c.mustMove()); n != nil && c.mayMove() {
 		return replace(n, moveOperation(n), n.Health.MoveReason())
 	}
 	return nil
+}
+
+// mustMove returns a test for the healthy nodes that need a successor. An upgrade waits while a program
+// crashes on a node that it has made, because the next would get the same image.
+func (c replacer) mustMove() func(*Node) bool {
+	isUpgradeHeld := c.Wanted.Any(func(n *Node) bool { return n.Crash != nil && !n.Health.AwaitsUpgrade() })
+	return func(n *Node) bool { return n.Health.MoveReason() != "" && (n.Node.VM.Leaving || !isUpgradeHeld) }
 }
 
 // mayMove reports whether a healthy node may get a successor. What users have asked for comes first.

@@ -41,7 +41,18 @@ type Rollout struct {
 // NewRollout returns the rollout to some of the wanted nodes. differs reports whether a node's last plan
 // has other values than the cluster.
 func NewRollout(c *Cluster, nodes Nodes, differs func(*Node) bool) Rollout {
-	return Rollout{c: c, Behind: nodes.Where(differs), Busy: nodes.Where(unconfirmed)}
+	isBusy := func(n *Node) bool { return unconfirmed(n) || crashesWithUpdate(c.View, n) }
+	return Rollout{c: c, Behind: nodes.Where(differs), Busy: nodes.Where(isBusy)}
+}
+
+// crashesWithUpdate reports whether a program keeps crashing on a node that has taken the values of the running
+// update. It may have served for a moment, and so confirmed them.
+func crashesWithUpdate(v *kind.View, n *Node) bool {
+	update, step := v.Cluster.Update, n.Told(StepSettings)
+	if n.Crash == nil || update == nil || update.RollingBack || update.StartedTime == 0 || !n.ToldTo(StepConfirm) || step == nil {
+		return false
+	}
+	return v.Now-n.Clock.Age(*step).Milliseconds() >= update.StartedTime
 }
 
 func unconfirmed(n *Node) bool { return n.ToldTo(StepConfirm) && !n.Did(StepConfirm) }
@@ -77,6 +88,9 @@ func (o *Rollout) next(canSpare func(*Node) bool) Nodes {
 	if n := able.First((*Node).Unhealthy); n != nil {
 		return Nodes{n}
 	}
+	if n := able.Where(hasCrash).First(canSpare); n != nil { // likewise, and a replacement may be waiting for it
+		return Nodes{n}
+	}
 	atRest := len(o.c.Surplus) == 0 && o.c.Wanted.Every(IsMember)
 	if n := able.NextInTurn(IsMember); atRest && n != nil && canSpare(n) {
 		return Nodes{n}
@@ -93,7 +107,7 @@ func (o *Rollout) Report(d *kind.Decision) {
 	confirming := o.Busy.Where(func(n *Node) bool { return !slices.Contains(o.Behind, n) })
 	message := fmt.Sprintf("%d of %d nodes have the settings", len(c.Wanted)-len(o.Behind)-len(confirming), len(c.Wanted))
 	if working := slices.Concat(o.taking, confirming); len(working) > 0 {
-		message += "; " + c.Activity(working[0])
+		message += "; " + o.activity(working[0])
 	} else {
 		message += "; waiting until all nodes work"
 	}
@@ -107,6 +121,13 @@ func (o *Rollout) Report(d *kind.Decision) {
 	}
 }
 
+func (o *Rollout) activity(n *Node) string {
+	if n.Crash != nil && n.AllDone() {
+		return n.Crash.On(n.Spec.Name)
+	}
+	return o.c.Activity(n)
+}
+
 // failureOf returns why a node cannot take the values in its plan, or nil.
 func (o *Rollout) failureOf(n *Node) *model.Error {
 	if r := n.FailedStep(); r != nil && r.ID == StepSettings && r.Attempts >= applyAttempts {
@@ -114,6 +135,9 @@ func (o *Rollout) failureOf(n *Node) *model.Error {
 	}
 	if !lateWithSettings(n) {
 		return nil
+	}
+	if n.Crash != nil {
+		return NotServing(n, n.Crash.String())
 	}
 	return NotServing(n, cmp.Or(n.Symptoms.Cause, o.c.Activity(n)))
 }

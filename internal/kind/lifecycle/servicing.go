@@ -11,7 +11,7 @@ import (
 func Service(c *Cluster) map[string]kind.NodeService {
 	all, s := map[string]kind.NodeService{}, servicer{c}
 	for _, n := range c.All.Where(func(n *Node) bool { return n.Node != nil }) {
-		service := kind.NodeService{Problem: problem(n), RestartRisk: s.departure(n), ReplaceRisk: s.departure(n)}
+		service := kind.NodeService{Problem: problem(n), Programs: n.restarts(), RestartRisk: s.departure(n), ReplaceRisk: s.departure(n)}
 		if n.Wanted {
 			service.RestartRisk, service.ReplaceRisk = s.restartRisk(n), s.replaceRisk(n)
 		}
@@ -30,6 +30,8 @@ func problem(n *Node) string {
 		return "it has not reported yet"
 	case !n.alive():
 		return n.silence()
+	case n.Crash != nil:
+		return n.Crash.String()
 	case n.Troubled():
 		return n.trouble()
 	case !n.Member:

@@ -96,8 +96,12 @@ func (n *Node) Observes(observation string) bool {
 	return n.Node.Plan != nil && slices.ContainsFunc(n.Node.Plan.Observe, func(o plan.Observation) bool { return o.ID == observation })
 }
 
+// silence says why a node is not responsive.
 func (n *Node) silence() string {
-	return n.Spec.Name + " has not reported for " + nodestate.FormatMinutes(max(n.Health.Silence(), 2*nodestate.SuspectAfter))
+	if n.Node.Halt.Type != "" {
+		return cmp.Or(n.Health.HostFault(), n.Node.Halt.Message)
+	}
+	return n.Spec.Name + " has not reported for " + nodestate.FormatMinutes(max(n.Health.Silence(), nodestate.SilentAfter))
 }
 
 // Current reports whether Output is a recent result.

@@ -1,5 +1,7 @@
 package lifecycle
 
+import "github.com/pleiad/pleiad/internal/kind/programs"
+
 // Software is what a kind knows about the programs on its nodes. Its methods read the plan that a
 // node last received and its report, never the desired plan. They get only nodes that exist.
 type Software interface {
@@ -11,6 +13,8 @@ type Software interface {
 	Standing(n *Node) Standing
 	// Symptoms returns what a member says about itself.
 	Symptoms(n *Node) Symptoms
+	// Programs returns the programs that a node needs. One that others depend on comes before them.
+	Programs(n *Node) []programs.Program
 	// Complaints returns what the leader of a group says about the nodes in its charge, by name.
 	Complaints(leader *Node) (map[string]Complaint, Sight)
 	// ForgetStep returns the id of the leader's step after which the cluster no longer knows a node.
@@ -36,6 +40,8 @@ type Traits struct {
 	EverUp bool
 	// Restorable is set if the cluster can have backups.
 	Restorable bool
+	// ListsWorkloads is set if the kind calls Cluster.CheckWorkloads.
+	ListsWorkloads bool
 	// Endpoint is the URL of the cluster's API.
 	Endpoint string
 	// Removal is the operation that removes nodes.

@@ -26,7 +26,6 @@ type Status struct {
 // Report sets the fields of a decision that users see. The plans must be set first.
 func (c *Cluster) Report(d *kind.Decision, s Status) {
 	spec := c.View.Cluster
-	upgrading := c.Reconfiguring || c.Wanted.Any(func(n *Node) bool { return n.Health.AwaitsUpgrade() })
 	mixed := c.Wanted.Any(func(n *Node) bool { return n.Health.Outdated() })
 	if c.Control.Up() {
 		d.Endpoint = c.Endpoint
@@ -35,7 +34,7 @@ func (c *Cluster) Report(d *kind.Decision, s Status) {
 		}
 	}
 	d.Progress = s.Progress
-	d.Progress[c.Removal] = nodestate.Progress(true, c.left() == 0, c.removalStatus())
+	d.Progress[c.Removal] = nodestate.Progress(true, c.left() == 0 && !c.awaitsWorkloads, c.removalStatus())
 	if spec.Recovery != nil {
 		d.Progress[kind.StepRevive] = nodestate.Progress(true, true, "from "+listOf(recovery{c}.survivors().Names()))
 	}
@@ -48,17 +47,27 @@ func (c *Cluster) Report(d *kind.Decision, s Status) {
 		p.State, p.Error = model.TaskError, err
 		d.Failed, d.Progress[operation] = err, p
 	}
-	d.Ready = d.Failed == nil && (c.Published() || mixed) && !upgrading && c.left() == 0 && c.Control.Responsive() &&
-		c.Wanted.Every(func(n *Node) bool { return n.Member && n.AllDone() && (isWorker(n) || n.Up) })
+	d.Ready = d.Failed == nil && (c.Published() || mixed) && c.isComplete() && !c.awaitsWorkloads
 	if notReady := c.Wanted.Where(func(n *Node) bool { return !ready(n) || !n.Health.Responsive() }); len(notReady) > 0 {
 		d.NotReady = notReady.Names()
 	}
 	if leaving := c.Wanted.Where(func(n *Node) bool { return n.Node != nil && n.Node.VM.Leaving }); len(leaving) > 0 {
 		d.ToEvacuate = leaving.Names()
 	}
+	d.Silent = ids(c.All.Where(isSilent))
 	d.Untried = ids(c.Wanted.Where(func(n *Node) bool { return HasAddress(n) && !n.Member && !n.Up }))
 	d.Duties = duties(c.All)
 	d.Conditions = assessor{c}.conditions(s)
+}
+
+// isComplete reports whether the cluster has exactly the nodes that it wants, and they have done their plans.
+func (c *Cluster) isComplete() bool {
+	isDone := func(n *Node) bool { return n.Member && n.AllDone() && (isWorker(n) || n.Up) }
+	return !c.isUpgrading() && c.left() == 0 && c.Control.Responsive() && c.Wanted.Every(isDone)
+}
+
+func (c *Cluster) isUpgrading() bool {
+	return c.Reconfiguring || c.Wanted.Any(func(n *Node) bool { return n.Health.AwaitsUpgrade() })
 }
 
 // Published reports whether the cluster's properties have its version.
@@ -66,7 +75,7 @@ func (c *Cluster) Published() bool {
 	return c.View.Cluster.ExtendedProperties[propertyVersion] == c.View.Cluster.Version
 }
 
-func ready(n *Node) bool { return n.Member && !n.Troubled() }
+func ready(n *Node) bool { return n.Member && !n.Troubled() && n.Crash == nil }
 
 // left returns the number of nodes that must still be deleted.
 func (c *Cluster) left() int { return len(c.Surplus) + len(c.Retired) }
@@ -145,7 +154,7 @@ func (c *Cluster) ControlPlaneStatus() string {
 		return status
 	case !n.Up:
 		return status + "; " + c.Activity(n)
-	case n.absent():
+	case n.absent() || isHalted(n):
 		return status + "; " + n.silence()
 	default:
 		return status + "; " + n.Spec.Name + ": " + n.trouble()
@@ -162,6 +171,9 @@ func (c *Cluster) heir() *Node {
 
 // removalStatus describes the progress of removing nodes.
 func (c *Cluster) removalStatus() string {
+	if c.left() == 0 && c.awaitsWorkloads {
+		return "all nodes have been removed; waiting for the workloads"
+	}
 	if c.left() == 0 {
 		return "all nodes have been removed"
 	}

@@ -1,6 +1,7 @@
 package nodestate
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -12,6 +13,8 @@ import (
 const (
 	// SuspectAfter is the time after which the rest of the cluster is asked about a silent node.
 	SuspectAfter = 30 * time.Second
+	// SilentAfter is the time after which the conditions of a cluster name a silent node.
+	SilentAfter = 2 * SuspectAfter
 	// leaderSilence is how long a leader may be silent before another node takes over.
 	leaderSilence = 45 * time.Second
 	// missingAfter is how long a node with a missing VM may be silent before it counts as lost.
@@ -51,22 +54,48 @@ func (h Health) age() time.Duration {
 	return time.Duration(h.view.Now-h.node.VM.CreatedTime) * time.Millisecond
 }
 
-// Responsive reports whether the node was heard from recently, so that it can do work for the
-// whole cluster.
-func (h Health) Responsive() bool { return h.Silence() < leaderSilence }
+// overdue returns the part of the node's silence that a boot does not explain.
+func (h Health) overdue() time.Duration { return h.sinceBoot(h.Silence()) }
+
+// sinceBoot caps a duration at the time since the node last got time to boot.
+func (h Health) sinceBoot(d time.Duration) time.Duration {
+	if at := h.node.VM.RestartedTime; at != 0 {
+		d = min(d, time.Duration(h.view.Now-at)*time.Millisecond)
+	}
+	return max(d, 0)
+}
+
+// Responsive reports whether the node was heard from recently, and not found stopped since, so that it
+// can do work for the whole cluster. Starting its VM does not make it so.
+func (h Health) Responsive() bool { return h.Silence() < leaderSilence && h.node.Halt.Type == "" }
+
+// HostFault returns why the node's host does not run it, or "". A start that is under way is no fault.
+func (h Health) HostFault() string {
+	switch halt, vm := h.node.Halt, h.node.VM; halt.Reason {
+	case model.ReasonCannotStart:
+		return halt.Message
+	case model.ReasonPausedByHost:
+		return fmt.Sprintf("host %s has paused %s: %s", vm.Host, vm.Name, halt.Message)
+	}
+	return ""
+}
 
 // LongSilent reports whether the node has been silent long enough to be lost. A node that
 // must be removed anyway is then treated as lost.
 func (h Health) LongSilent() bool {
-	silence := h.Silence()
-	return silence >= lostAfter || (h.node.Missing && silence >= missingAfter)
+	return h.overdue() >= lostAfter || (h.node.Missing && h.Silence() >= missingAfter)
 }
 
 // Stoppable reports whether a node that must be removed has to be powered off first, so
 // that its workloads do not run twice.
 func (h Health) Stoppable() bool {
 	vm := h.node.VM
-	return !vm.Deleting && !vm.PowerOff && vm.State == model.VMStarted && h.LongSilent()
+	return !vm.Deleting && !vm.PowerOff && vm.State == model.VMStarted && h.CannotDrain()
+}
+
+// CannotDrain reports whether there is no point in waiting for a node to hand over its work.
+func (h Health) CannotDrain() bool {
+	return h.LongSilent() || h.HostFault() != "" && h.Silence() >= SilentAfter
 }
 
 // Gone reports whether the node has stopped, or is marked for power-off on an unresponsive
@@ -91,10 +120,11 @@ func (h Health) LostReason(problem string) string {
 	if h.node.VM.State != model.VMStarted {
 		return ""
 	}
+	problem = cmp.Or(h.HostFault(), problem)
 	switch silence := h.Silence(); {
 	case h.node.Missing && silence >= missingAfter:
 		return fmt.Sprintf("VM %s does not exist on host %s, and the node has not reported for %s", h.node.VM.ID, h.node.VM.Host, FormatMinutes(silence))
-	case problem != "" && silence >= h.grace():
+	case problem != "" && h.overdue() >= h.grace():
 		return fmt.Sprintf("it has not reported for %s, and %s", FormatMinutes(silence), problem)
 	}
 	return ""
@@ -122,10 +152,7 @@ func (h Health) Unexcused(outage time.Duration) time.Duration {
 	if h.node.HostRestarts {
 		outage -= restartGrace
 	}
-	if at := h.node.VM.RestartedTime; at != 0 {
-		outage = min(outage, time.Duration(h.view.Now-at)*time.Millisecond)
-	}
-	return max(outage, 0)
+	return h.sinceBoot(outage)
 }
 
 // BrokenReason returns why a node that has never been part of the cluster must be replaced, or
@@ -139,8 +166,8 @@ func (h Health) BrokenReason() string {
 	case h.view.Cluster.TaskID != "":
 	case h.node.VM.State == model.VMError && h.age() >= brokenAfter:
 		return "it could not be created"
-	case h.node.VM.State == model.VMStarted && silence >= h.bootTime():
-		return "it has not reported for " + FormatMinutes(silence)
+	case h.node.VM.State == model.VMStarted && h.overdue() >= h.bootTime():
+		return cmp.Or(h.HostFault(), "it has not reported for "+FormatMinutes(silence))
 	}
 	return ""
 }

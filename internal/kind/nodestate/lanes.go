@@ -15,19 +15,20 @@ const (
 	LaneDrain      = "drain"      // removing nodes that still run workloads
 
 	// The node retries the steps of these lanes, but no task waits for them or fails with them.
-	LaneSystem = "system" // putting back the cluster's own components
-	LaneAddOns = "add-ons"
-	LaneBackup = "backup"
-	LaneRepair = "repair"
-	LaneAction = "action"
-	LaneTest   = "restore-test"
+	LaneSystem    = "system" // putting back the cluster's own components
+	LaneAddOns    = "add-ons"
+	LaneBackup    = "backup"
+	LaneRepair    = "repair"
+	LaneAction    = "action"
+	LaneTest      = "restore-test"
+	LaneWorkloads = "workloads"
 )
 
 // turnLength is how long an agent without lanes retries one failing lane before the next one.
 const turnLength = time.Minute
 
 func inBackground(lane string) bool {
-	return slices.Contains([]string{LaneSystem, LaneAddOns, LaneBackup, LaneRepair, LaneAction, LaneTest}, lane)
+	return slices.Contains([]string{LaneSystem, LaneAddOns, LaneBackup, LaneRepair, LaneAction, LaneTest, LaneWorkloads}, lane)
 }
 
 // InLane returns copies of the steps that are in a lane.

@@ -33,6 +33,8 @@ type World struct {
 	Tolerates func(n *kind.Node) bool
 	// ReusesWorkers makes a resize use surplus workers again before it creates new ones.
 	ReusesWorkers bool
+	// IgnoresWorkloads spares tasks the check of the users' workloads.
+	IgnoresWorkloads bool
 
 	// created is the number of created nodes, which determines their addresses.
 	created int
@@ -92,6 +94,10 @@ func (w *World) ByID(id string) *kind.Node {
 
 // Decide makes a decision and stores it in Last.
 func (w *World) Decide() kind.Decision {
+	if c := w.View.Cluster; w.IgnoresWorkloads && c.TaskID != "" {
+		c.Workloads = &model.WorkloadCheck{TaskID: c.TaskID}
+	}
+
 	w.Last = w.Kind.Decide(w.View)
 	return w.Last
 }
@@ -221,9 +227,14 @@ func (w *World) ChangeImage(version string) {
 	c.State, c.TaskID = model.ClusterResizing, "task-3"
 }
 
-// Note stores the disruptions in a decision.
+// Note stores the disruptions and the workloads in a decision.
 func (w *World) Note(d kind.Decision) {
-	w.View.Cluster.Disruptions = w.View.Cluster.Disruptions.Without(d.Ended...).With(d.Noted...)
+	c := w.View.Cluster
+	c.Disruptions = c.Disruptions.Without(d.Ended...).With(d.Noted...)
+
+	if d.Workloads != nil || c.TaskID == "" {
+		c.Workloads = d.Workloads
+	}
 }
 
 // Publish stores the published properties and the endpoint.
@@ -275,7 +286,7 @@ func (w *World) CarryOut() error {
 
 // Idle reports whether there is nothing to do.
 func Idle(d kind.Decision) bool {
-	return len(d.Issue)+len(d.Noted)+len(d.Ended)+len(d.Apply)+len(d.Publish)+len(d.Stop)+len(d.Remove)+len(d.Replace)+len(d.Forget) == 0
+	return d.Workloads == nil && len(d.Issue)+len(d.Noted)+len(d.Ended)+len(d.Apply)+len(d.Publish)+len(d.Stop)+len(d.Remove)+len(d.Replace)+len(d.Forget) == 0
 }
 
 // RunAll creates and deletes VMs, and lets all nodes that are reporting run their plans, until

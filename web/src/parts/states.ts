@@ -5,13 +5,11 @@ export const isOpen = (task: { state: string }) => task.state === "QUEUED" || ta
 
 export const taskState = (task: { state: string }) => (task.state === "STARTED" ? "IN_PROGRESS" : task.state);
 
-export function clusterState(cluster: Cluster): string {
-  if (cluster.state !== "READY") return cluster.state;
-  const has = (status: string) =>
-    cluster.conditions?.some((c) => c.type.endsWith("Ready") && c.status === status);
-  if (has("False")) return "DEGRADED";
-  return has("Unknown") ? "Unknown" : "READY";
-}
+/** illness is the server's verdict on an object, unless that is healthy. */
+const illness = ({ health }: Cluster | Host | VM) => (health?.problem ? health.status : undefined);
+
+export const clusterState = (cluster: Cluster): string =>
+  (cluster.state === "READY" && illness(cluster)) || cluster.state;
 
 /** isNode tells whether a VM belongs to a cluster, or is a spare node of a warm pool. */
 export const isNode = (vm: VM) => Boolean(vm.clusterId || vm.spare);
@@ -45,7 +43,8 @@ function readiness(vm: VM): string | undefined {
 
 export function vmState(vm: VM): string {
   if (vm.deleting) return "PENDING_DELETE";
-  return vm.leaving && canMove(vm) ? "LEAVING" : (readiness(vm) ?? vm.state);
+  if (vm.leaving && canMove(vm)) return "LEAVING";
+  return (vm.state === "STARTED" && illness(vm)) || (readiness(vm) ?? vm.state);
 }
 
 export const drainOf = (host: Host) =>
@@ -61,7 +60,7 @@ export const immovableOn = (host: Host) => vmsOn(host.id).filter((vm) => !vm.del
 export const drainBlockers = (host: Host) => (drainOf(host) ? immovableOn(host) : []);
 
 export function hostState(host: Host): string {
-  if (host.conditions?.some((c) => c.type === "Reachable" && c.status === "False")) return "UNREACHABLE";
+  if (illness(host) === "DOWN") return "UNREACHABLE";
   if (drainBlockers(host).length > 0) return "DRAIN_BLOCKED";
-  return drainOf(host) ? "DRAINING" : host.state;
+  return drainOf(host) ? "DRAINING" : (illness(host) ?? host.state);
 }

@@ -20,9 +20,10 @@ const states: [Tone, string[]][] = [
       "NotReady",
       "NoReport",
       "Unknown",
+      "UNKNOWN",
     ],
   ],
-  ["bad", ["ERROR", "RECOVERABLE_ERROR", "FATAL_ERROR", "UNREACHABLE", "GONE", "REFUSED", "Failed"]],
+  ["bad", ["ERROR", "RECOVERABLE_ERROR", "FATAL_ERROR", "UNREACHABLE", "DOWN", "GONE", "REFUSED", "Failed"]],
 ];
 
 export const toneOf = (state: string): Tone =>

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
@@ -29,6 +30,8 @@ const (
 
 	noun         = "audit-entry"
 	storeTimeout = 10 * time.Second
+	// lostGrace is the time for an entry once the replica has lost contact with the store.
+	lostGrace = time.Second
 )
 
 // Recorder records audit entries.
@@ -36,6 +39,8 @@ type Recorder struct {
 	tasks.Base
 	Into    *store.Store
 	Replica string
+	// Replicas is optional. It keeps a user from waiting for a store that this replica has lost.
+	Replicas *reconcile.Runner
 	// Export gets each entry in one call of Write, and must be safe for concurrent use. It is optional.
 	Export io.Writer
 }
@@ -59,12 +64,7 @@ func (r *Recorder) Record(ctx context.Context, e model.AuditEntry) error {
 	r.identify(&e)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
-	_, err := r.Into.Update(ctx, "audit", func(tx *store.Tx) error {
-		if e.Status < http.StatusBadRequest {
-			tx.Frees() // backups and credentials must stay available when the disk is nearly full
-		}
-		return store.AuditEntries.Put(tx, &e)
-	})
+	err := r.put(ctx, &e)
 	failures := err
 	if r.Export != nil {
 		failures = errors.Join(err, r.export(e))
@@ -76,6 +76,23 @@ func (r *Recorder) Record(ctx context.Context, e model.AuditEntry) error {
 		return err
 	}
 	return nil
+}
+
+func (r *Recorder) put(ctx context.Context, e *model.AuditEntry) error {
+	write := func(ctx context.Context) error {
+		_, err := r.Into.Update(ctx, "audit", func(tx *store.Tx) error {
+			if e.Status < http.StatusBadRequest {
+				tx.Frees() // backups and credentials must stay available when the disk is nearly full
+			}
+			return store.AuditEntries.Put(tx, e)
+		})
+		return err
+	}
+
+	if r.Replicas == nil {
+		return write(ctx)
+	}
+	return r.Replicas.Promptly(ctx, lostGrace, write)
 }
 
 func (r *Recorder) export(e model.AuditEntry) error {

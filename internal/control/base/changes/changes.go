@@ -123,7 +123,7 @@ func (w *watch) start() {
 	follow(w, store.Zones, "availability-zone")
 	follow(w, store.Subnets, "subnet")
 	follow(w, ledger.Leases, "lease", shownIn("subnet", func(l *model.Lease) string { return l.SubnetID }))
-	follow(w, store.Hosts, "host", approval)
+	follow(w, store.Hosts, "host", approval, w.reachability)
 	follow(w, store.Machines, "machine")
 	follow(w, ledger.HostUsages, "host")
 	follow(w, store.Datastores, "datastore")
@@ -173,6 +173,18 @@ func shownIn[T any](kind string, id func(*T) string) effect[T] {
 func approval(b *Batch, e store.Event[model.Host]) {
 	if h := cmp.Or(e.New, e.Old); h.Driver == model.MachineDriver && h.Facts.Identity != "" {
 		b.add("machine", h.Facts.Identity)
+	}
+}
+
+// reachability announces the VMs of a host that has begun or ceased to answer, because their health depends on that.
+func (w *watch) reachability(b *Batch, e store.Event[model.Host]) {
+	if e.Old.Answers() == e.New.Answers() {
+		return
+	}
+
+	vms, _, _ := store.VMs.List(w.store, store.Query{Index: "hostId", Value: e.ID}) // fails only for an unknown index
+	for _, v := range vms {
+		b.add("vm", v.ID)
 	}
 }
 

@@ -113,7 +113,7 @@ func (s *Session) reconcile(ctx context.Context, k key) (time.Duration, error) {
 	n := s.noun(k.Noun)
 	place, ok := n.Place(k.ID)
 	if !ok {
-		return 0, nil
+		return 0, s.forgetFailure(ctx, s.users.Update, k) // the object is gone, and so has no shard
 	}
 	s.mu.Lock()
 	sh := s.shards[ShardOf(place)]
@@ -122,6 +122,7 @@ func (s *Session) reconcile(ctx context.Context, k key) (time.Duration, error) {
 	}
 	s.mu.Unlock()
 	if sh == nil {
+		s.streaks.end(k)
 		return 0, nil
 	}
 	defer sh.running.Done()
@@ -129,9 +130,15 @@ func (s *Session) reconcile(ctx context.Context, k key) (time.Duration, error) {
 	defer cancel()
 	stop := context.AfterFunc(sh.life, cancel)
 	defer stop()
+
 	again, err := n.Reconcile(ctx, sh.writer, k.ID)
-	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrFenced) {
-		s.Log.Warn("reconciling failed; retrying", "noun", k.Noun, "id", k.ID, "error", err)
+	switch {
+	case err == nil:
+		return again, s.forgetFailure(ctx, sh.writer.Update, k)
+	case ctx.Err() != nil || errors.Is(err, store.ErrFenced):
+		return again, err
 	}
-	return again, err
+
+	s.Log.Warn("reconciling failed; retrying", "noun", k.Noun, "id", k.ID, "error", err)
+	return again, errors.Join(err, s.recordFailure(ctx, sh.writer, k, place, err))
 }

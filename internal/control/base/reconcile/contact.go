@@ -1,10 +1,16 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"sync"
+	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/store"
 )
 
 // contact tracks whether this replica has a session with the store.
@@ -25,12 +31,59 @@ func (c *contact) end() {
 	close(c.lost)
 }
 
+func (c *contact) whenLost() <-chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lost
+}
+
+// within runs a write, and calls it off once the contact has been lost for the grace.
+func (c *contact) within(ctx context.Context, grace time.Duration, write func(context.Context) error) error {
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	watch.Go(func() {
+		select {
+		case <-c.whenLost():
+			retry.Pause(ctx, grace)
+			cancel(OutOfContact())
+		case <-ctx.Done():
+		}
+	})
+
+	err := write(ctx)
+	if errors.Is(err, context.Canceled) && !errors.Is(err, store.ErrUnknownOutcome) {
+		return cmp.Or(context.Cause(ctx), err) // nothing was written
+	}
+	return err
+}
+
 // Lost returns a channel that is closed when this replica loses its session with the
 // store, which may have happened already.
-func (r *Runner) Lost() <-chan struct{} {
-	r.contact.mu.Lock()
-	defer r.contact.mu.Unlock()
-	return r.contact.lost
+func (r *Runner) Lost() <-chan struct{} { return r.contact.whenLost() }
+
+// Promptly runs a write that a user waits for. If this replica is cut off from a shared store, the user is better
+// served by another one, so the write ends after the grace and not after all its attempts.
+func (r *Runner) Promptly(ctx context.Context, grace time.Duration, write func(context.Context) error) error {
+	if !r.store.Shared() {
+		return write(ctx)
+	}
+	return r.contact.within(ctx, grace, write)
+}
+
+// UserWriter returns the writer for the operations of users, which writes Promptly.
+func (r *Runner) UserWriter() tasks.Writer { return promptWriter{r} }
+
+type promptWriter struct{ runner *Runner }
+
+func (w promptWriter) Update(ctx context.Context, fn func(*store.Tx) error) error {
+	return w.runner.Promptly(ctx, leaseTTL, func(ctx context.Context) error { return w.runner.users.Update(ctx, fn) })
+}
+
+func (w promptWriter) UpdateLedgers(ctx context.Context, fn func(*store.Tx) error) error {
+	return w.runner.Promptly(ctx, leaseTTL, func(ctx context.Context) error { return w.runner.users.UpdateLedgers(ctx, fn) })
 }
 
 // Current returns once everything that any replica has committed can be read here. If

@@ -8,4 +8,7 @@
 // Each type of object implements Noun and is registered with the Runner. Changes in the store
 // wake the reconcilers no matter which replica made them, so replicas do not need to notify
 // each other.
+//
+// An error that repeats is stored as a Failure, and becomes the condition Progressing of its object and of
+// the object's place. So a reconciler only has to return an error for users to learn of it.
 package reconcile

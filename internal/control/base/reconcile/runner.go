@@ -23,6 +23,8 @@ type Config struct {
 	Store *store.Store
 	Clock func() time.Time
 	Log   *slog.Logger
+	// Causes explains the errors that repeat.
+	Causes *tasks.Causes
 	// Replica identifies this process among those that share the store, and survives restarts.
 	// ReplicaName and Version are only displayed.
 	Replica, ReplicaName, Version string
@@ -50,7 +52,8 @@ type Runner struct {
 
 // New returns a Runner that reconciles only replica records. Register adds other nouns.
 func New(cfg Config) *Runner {
-	r := &Runner{Base: tasks.Base{Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Log}, cfg: cfg, store: cfg.Store, users: tasks.NewUserWriter(cfg.Store)}
+	base := tasks.Base{Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Log, Causes: cfg.Causes}
+	r := &Runner{Base: base, cfg: cfg, store: cfg.Store, users: tasks.NewUserWriter(cfg.Store)}
 	r.byName = map[string]Noun{}
 	r.started = r.Now()
 	r.Register(replicas{r.Base})
@@ -111,8 +114,9 @@ func (r *Runner) Run(ctx context.Context) {
 // work queue.
 type Session struct {
 	*Runner
-	lease *store.Session
-	queue *queue
+	lease   *store.Session
+	queue   *queue
+	streaks streaks
 
 	mu      sync.Mutex
 	shards  [Shards]*shard // nil if another replica owns it
@@ -229,4 +233,6 @@ func (s *Session) addShard(i int) {
 			}
 		}
 	}
+
+	s.addFailures(i)
 }

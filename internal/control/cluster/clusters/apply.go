@@ -176,6 +176,7 @@ func (r *Reconciler) describe(cl *model.Cluster, d kind.Decision) {
 	cl.Conditions = slices.DeleteFunc(slices.Clone(cl.Conditions), func(c model.Condition) bool { return c.Type == conditionReconciled })
 	cl.NotReadyNodes = d.NotReady[:min(len(d.NotReady), model.MaxNotReadyNodes)]
 	cl.NodesToEvacuate = d.ToEvacuate[:min(len(d.ToEvacuate), model.MaxNotReadyNodes)]
+	cl.SilentNodes = d.Silent[:min(len(d.Silent), model.MaxNotReadyNodes)]
 	for _, cond := range d.Conditions {
 		cond.Time = r.Now()
 		cl.Conditions = model.SetCondition(cl.Conditions, cond)
@@ -231,6 +232,7 @@ func (r *Reconciler) recordProgress(tx *store.Tx, cl *model.Cluster, d kind.Deci
 		}
 	}
 	r.describe(cl, d)
+	recordWorkloads(cl, task, d.Workloads)
 	if err := r.recordChange(task, cl, d); err != nil {
 		return err
 	}
@@ -275,6 +277,7 @@ func (r *Reconciler) markReady(tx *store.Tx, cl *model.Cluster) error {
 	}
 
 	cl.State, cl.ErrorReason, cl.TaskID, cl.PreviousSize = model.ClusterReady, "", "", nil
+	cl.Workloads = nil
 	cl.SetDrain(model.DrainOptions{})
 	return r.Updater().End(tx, cl)
 }

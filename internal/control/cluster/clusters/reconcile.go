@@ -76,7 +76,7 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 	})
 	reconcile.Follow(w, store.VMs, func(e store.Event[model.VM]) {
 		if e.New != nil && e.New.State == model.VMStarted && (e.Old == nil || e.Old.State != e.New.State) && !w.Owns(e.New.HostID) {
-			r.Tracker.HeardElsewhere(e.ID, r.Now()) // measure its silence from now, like the replica that started it
+			r.Tracker.LaunchedElsewhere(e.ID, r.Now())
 		}
 		for _, v := range []*model.VM{e.Old, e.New} {
 			if v != nil {

@@ -120,6 +120,9 @@ func (c *Core) ReplaceNode(ctx context.Context, w tasks.Writer, clusterID string
 			if err := store.VMs.Put(tx, v); err != nil {
 				return err
 			}
+			if err := nameSuccessor(tx, now.TaskID, lost, to); err != nil {
+				return err
+			}
 			if err := r.Reserve(tx, places); err != nil {
 				return err
 			}
@@ -203,4 +206,18 @@ func addNodes(group *model.NodeGroup, pool string, more int, here map[string]*mo
 			more--
 		}
 	}
+}
+
+// nameSuccessor adds the new node to the task of a replacement that a user has asked for.
+func nameSuccessor(tx *store.Tx, taskID string, r kind.Replacement, successor string) error {
+	if r.Operation != model.OpReplaceNode {
+		return nil
+	}
+
+	task, err := store.Tasks.Get(tx, taskID)
+	if err != nil {
+		return err
+	}
+	task.Steps[0].Options[model.OptionSuccessor] = successor
+	return store.Tasks.Put(tx, task)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/kind"
+	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -142,11 +143,24 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 	return v, err
 }
 
+// silence returns the milliseconds since a node's last heartbeat. A server that has just started cannot know
+// that, but it does not take a node for alive that the last one had found silent.
+func (c *Core) silence(vm *model.VM, cl *model.Cluster, now int64) int64 {
+	silence := c.Tracker.Silent(vm.ID, now)
+	if slices.Contains(cl.SilentNodes, vm.ID) && c.Tracker.LastHeartbeat(vm.ID) == 0 {
+		return max(silence, nodestate.SilentAfter.Milliseconds())
+	}
+	return silence
+}
+
 // node returns what is known about one node of a cluster.
 func (c *Core) node(vm *model.VM, v kind.View, cl *model.Cluster) (kind.Node, error) {
 	n := kind.Node{
-		VM: vm, Image: v.Image, Silent: min(c.Tracker.Silent(vm.ID, v.Now), max(v.Now-vm.RestartedTime, 0)),
+		VM: vm, Image: v.Image, Silent: c.silence(vm, cl, v.Now),
 		Missing: model.ConditionOf(vm.Conditions, vms.ConditionPresent).Status == "False",
+	}
+	if halt := model.ConditionOf(vm.Conditions, vms.ConditionRunning); halt.Time >= c.Tracker.LastHeartbeat(vm.ID) {
+		n.Halt = halt
 	}
 	if vm.SourceImageID != cl.ImageID {
 		img, err := store.Images.Get(c.Store, vm.SourceImageID)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
@@ -21,6 +22,7 @@ func describe(noun, name, help string, labels ...string) *prometheus.Desc {
 
 var (
 	clusterState     = describe("cluster", "cluster_state", "1 for the current state of a cluster.", "state")
+	clusterHealth    = describe("cluster", "cluster_health", "1 for the current verdict on the health of a cluster.", "status")
 	clusterCondition = describe("cluster", "cluster_condition", "Whether a condition of a cluster is true.", "condition")
 	conditionUnknown = describe("cluster", "cluster_condition_unknown", "1 for a condition of a cluster that is neither true nor false.", "condition", "reason")
 	addOnAvailable   = describe("cluster", "cluster_add_on_available", "Whether an enabled add-on works.", "add_on")
@@ -32,6 +34,7 @@ var (
 	caExpiry         = describe("cluster", "cluster_ca_expiry_timestamp_seconds", "When the CA of a cluster expires.")
 
 	hostUp             = describe("host", "host_up", "Whether a host answers.")
+	hostHealth         = describe("host", "host_health", "1 for the current verdict on the health of a host.", "status")
 	hostMemory         = describe("host", "host_memory_bytes", "Memory that a host has for VMs.")
 	hostMemoryReserved = describe("host", "host_memory_reserved_bytes", "Memory of the VMs on a host.")
 	hostCPUs           = describe("host", "host_cpus", "CPUs that a host has for VMs.")
@@ -92,6 +95,9 @@ func (s *Service) collectHosts(out chan<- prometheus.Metric) error {
 		}
 		g := gauges{out, h.Title(), h.ID}
 		g.set(hostUp, oneIf(h.Answers()))
+		if verdict := health.OfHost(h); verdict != nil {
+			g.set(hostHealth, 1, string(verdict.Status))
+		}
 		g.set(hostMemory, float64(h.Facts.Capacity.Memory))
 		g.set(hostMemoryReserved, float64(used.Memory))
 		g.set(hostCPUs, float64(h.Facts.Capacity.MilliCPU)/1000)
@@ -113,6 +119,9 @@ func (s *Service) collectClusters(out chan<- prometheus.Metric, q store.Query) e
 			continue // nobody expects it to be healthy
 		}
 		observed := s.Observer.Observe(cl)
+		if observed.Health != nil {
+			g.set(clusterHealth, 1, string(observed.Health.Status))
+		}
 		for _, c := range observed.Conditions {
 			g.set(clusterCondition, oneIf(c.Status == "True"), c.Type)
 			if c.Status == "Unknown" {

@@ -1,5 +1,5 @@
-// Package observer knows how recent the conditions of clusters are. It keeps that in memory, so
-// that an idle cluster costs no writes.
+// Package observer gives the verdict on the health of clusters, and knows how recent their conditions are.
+// It keeps that in memory, so that an idle cluster costs no writes.
 //
 // A replica remembers when it last reconciled each of its own clusters. For the others it trusts
 // their shard's owner while that holds its lease. An owner that falls behind publishes which
@@ -41,9 +41,10 @@ var overdueClusters = store.NewCollection("overdue-clusters", store.Schema[overd
 // Observer adds the time of their last confirmation to the conditions of clusters.
 type Observer struct {
 	tasks.Base
-	tracker *nodes.Tracker
-	replica string
-	alive   func() ([]string, error)
+	tracker  *nodes.Tracker
+	replica  string
+	alive    func() ([]string, error)
+	describe Describer
 
 	mu      sync.Mutex
 	began   int64                   // when this replica's session began
@@ -51,16 +52,14 @@ type Observer struct {
 	trusted [reconcile.Shards]int64 // when another replica last owned each shard
 }
 
-// New returns the Observer of a replica. alive lists the replicas that hold a lease.
-func New(base tasks.Base, tracker *nodes.Tracker, replica string, alive func() ([]string, error)) *Observer {
-	return &Observer{Base: base, tracker: tracker, replica: replica, alive: alive, began: base.Now(), passes: map[string]int64{}}
-}
+// Describer returns the description of a cluster's kind.
+type Describer func(*model.Cluster) (model.ClusterKind, error)
 
-// Observe returns a copy of a cluster as users should see it, with its operations; see health.Observe.
-func (o *Observer) Observe(cl *model.Cluster) model.Cluster {
-	observed := health.Observe(*cl, health.Evidence{Now: o.Now(), Reconciled: o.reconciled(cl.ID), Node: o.node})
-	observed.Operations, _ = tasks.Running(o.Store, cl) // the others are still worth showing if the task cannot be read
-	return observed
+// New returns the Observer of a replica. alive lists the replicas that hold a lease.
+func New(base tasks.Base, tracker *nodes.Tracker, replica string, alive func() ([]string, error), describe Describer) *Observer {
+	return &Observer{
+		Base: base, tracker: tracker, replica: replica, alive: alive, describe: describe, began: base.Now(), passes: map[string]int64{},
+	}
 }
 
 // Settling reports whether this replica has just started or reconnected, and so may not have

@@ -74,7 +74,7 @@ func (s *Service) Nodes(clusterID string) ([]model.ClusterNode, error) {
 		shown := model.ClusterNode{
 			ID: v.ID, Name: v.Name, ClusterID: clusterID, Role: v.Role, Duty: v.Duty, Pool: v.Pool, Host: v.Host,
 			Readiness: string(health.ReadinessOf(&observed, v)), Problem: service.Problem,
-			LastHeartbeatTime: s.Tracker.LastHeartbeat(v.ID), Units: unitsOf(n, service),
+			LastHeartbeatTime: s.Tracker.LastHeartbeat(v.ID), Units: unitsOf(n, service), Programs: service.Programs,
 		}
 		if d := in.Cluster.Disruptions.Interruption(v.ID); d != nil {
 			shown.Readiness, shown.Problem = string(health.NodeNotReady), strings.TrimSuffix("it "+d.Predicate()+"; "+shown.Problem, "; ")

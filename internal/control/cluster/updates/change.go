@@ -169,8 +169,8 @@ func (c *change) setDisks(spec model.ClusterUpdateSpec) error {
 }
 
 // running returns the record from which the change can be rolled back.
-func (c *change) running() *model.RunningUpdate {
-	u := &model.RunningUpdate{Settings: c.before.Settings, Flavors: map[string]string{}, Pools: c.previousPools}
+func (c *change) running(now int64) *model.RunningUpdate {
+	u := &model.RunningUpdate{Settings: c.before.Settings, Flavors: map[string]string{}, Pools: c.previousPools, StartedTime: now}
 	for _, name := range c.before.GroupNames() {
 		u.Flavors[name] = c.before.Group(name).Flavor
 	}

@@ -162,7 +162,7 @@ func (u Updater) begin(tx *store.Tx, c *change, task *model.Task) error {
 		if err := u.TakeOver(tx, cl, task, ""); err != nil {
 			return err
 		}
-		cl.Update, cl.PreviousSize = c.running(), nil
+		cl.Update, cl.PreviousSize = c.running(u.Now()), nil
 		cl.SetDrain(model.DrainOptions{})
 		if err := u.reprice(tx, cl); err != nil {
 			return err

@@ -55,7 +55,7 @@ func fits(r store.Reader, cl, want *model.Cluster) bool {
 		c := cl.Clone()
 		c.Meta, c.ProjectID, c.Warm, c.Reserved, c.ExtendedProperties = model.Meta{}, "", false, nil, nil
 		c.State, c.TaskID, c.ErrorReason, c.Endpoint, c.Conditions, c.MaintenanceTime = "", "", "", "", nil, 0
-		c.DiskSizeGB, c.NotReadyNodes = c.NodeDiskGB(), nil
+		c.DiskSizeGB, c.NotReadyNodes, c.SilentNodes = c.NodeDiskGB(), nil, nil
 		c.Creator, c.ClusterOptions, c.Disruptions, c.NodesToEvacuate = "", model.ClusterOptions{}, nil, nil
 		c.ControlPlane.Numbers, c.Service.Numbers = nil, nil
 		for i := range c.Pools {

@@ -74,29 +74,27 @@ func (a Announcer) Reconcile(ctx context.Context, w *reconcile.Writer, id string
 	return staleInterval, err
 }
 
-// explain returns a cluster with the advice that "cluster check" gives, and the id of the task that has made it fail.
+// explain returns a cluster with the verdict and the advice that "cluster check" gives, and the id of the task that has made it fail.
 func (a Announcer) explain(cl *model.Cluster) (_ model.Cluster, failedTask string, _ error) {
-	var own []model.Task
-	if health.Failed(cl) {
-		stored, _, err := store.Tasks.List(a.Store, store.Query{Index: "entityId", Value: cl.ID})
-		if err != nil {
-			return model.Cluster{}, "", err
-		}
-		for _, t := range stored {
-			own = append(own, *t)
-			if t.State == model.TaskError {
-				failedTask = t.ID
-			}
+	f, err := a.Observer.Facts(cl)
+	if err != nil {
+		return model.Cluster{}, "", err
+	}
+
+	for _, t := range f.Tasks {
+		if t.State == model.TaskError && health.Failed(cl) {
+			failedTask = t.ID
 		}
 	}
-	return health.Explain(a.Observer.Observe(cl), own), failedTask, nil
+	f.Cluster.Health = health.OfCluster(f)
+	return health.Explain(*f.Cluster, f.Tasks), failedTask, nil
 }
 
 func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID string, cl *model.Cluster, failedTask string, settling bool) error {
 	if box, err := outboxOf(a.Store, hookID, cl.ID); err != nil || len(box.News(cl, failedTask, settling)) == 0 {
 		return err
 	}
-	from := webhook.Cluster{ID: cl.ID, Name: cl.Name, ProjectID: cl.ProjectID, Project: a.projectName(cl.ProjectID)}
+	from := webhook.Cluster{ID: cl.ID, Name: cl.Name, ProjectID: cl.ProjectID, Project: a.projectName(cl.ProjectID), Health: cl.Health.Status}
 	return w.Update(ctx, func(tx *store.Tx) error {
 		box, err := outboxOf(tx, hookID, cl.ID)
 		if err != nil {

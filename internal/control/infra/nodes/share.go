@@ -26,7 +26,7 @@ type heartbeats struct {
 	// Ages holds the seconds since each node's last heartbeat. Unlike timestamps, ages are not
 	// affected by clock skew between replicas.
 	Ages map[string]int64 `json:"ages"`
-	// Reset lists the nodes whose age counts from a restart of their VM, not from a heartbeat. It is sorted.
+	// Reset lists the nodes whose age counts from the start of their VM, not from a heartbeat. It is sorted.
 	Reset []string `json:"reset,omitempty"`
 }
 
@@ -64,7 +64,7 @@ func (s *Service) ShareHeartbeats(session *reconcile.Session) func(context.Conte
 				h := &heartbeats{ID: fmt.Sprintf("%s,%d", s.Replica, n), Ages: map[string]int64{}}
 				for _, id := range part {
 					h.Ages[id] = ages[id] / 1000
-					if s.Tracker.wasReset(id) {
+					if s.Tracker.onlyLaunched(id) {
 						h.Reset = append(h.Reset, id)
 					}
 				}
@@ -99,7 +99,7 @@ func (s *Service) Run(ctx context.Context) {
 		now := s.Now()
 		for id, age := range e.New.Ages {
 			if _, reset := slices.BinarySearch(e.New.Reset, id); reset {
-				s.Tracker.resetElsewhere(id, now-age*1000)
+				s.Tracker.LaunchedElsewhere(id, now-age*1000)
 			} else {
 				s.Tracker.HeardElsewhere(id, now-age*1000)
 			}

@@ -18,7 +18,7 @@ type Tracker struct {
 	started int64
 	heard   map[string]int64     // last contact with this replica
 	remote  map[string]int64     // last contact according to other replicas or the store
-	beats   map[string]int64     // last real contact with any replica; a reset does not count
+	beats   map[string]int64     // last real contact with any replica; a launch does not count
 	waiting map[string][]*func() // called when the node's plan changes
 }
 
@@ -55,8 +55,8 @@ func (t *Tracker) Heard(id string, now int64) {
 	t.heard[id], t.beats[id] = now, max(t.beats[id], now)
 }
 
-// ResetSilence measures a node's silence from now, and notifies the other replicas immediately.
-func (t *Tracker) ResetSilence(id string, now int64) {
+// Launched measures the silence of a new node from now, and notifies the other replicas immediately. It is no heartbeat.
+func (t *Tracker) Launched(id string, now int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.heard[id] = now
@@ -73,23 +73,23 @@ func (t *Tracker) HeardElsewhere(id string, at int64) {
 	t.remote[id], t.beats[id] = max(t.remote[id], at), max(t.beats[id], at)
 }
 
-// resetElsewhere records that another replica has reset a node's silence.
-func (t *Tracker) resetElsewhere(id string, at int64) {
+// LaunchedElsewhere records that another replica has started a new node.
+func (t *Tracker) LaunchedElsewhere(id string, at int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.remote[id] = max(t.remote[id], at)
 }
 
 // LastHeartbeat returns when a node last contacted any replica, or 0 if this replica does not know.
-// Unlike Silent, it ignores restarts of the server and of the node's VM.
+// Unlike Silent, it ignores restarts of the server, and the node's launch.
 func (t *Tracker) LastHeartbeat(id string) int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.beats[id]
 }
 
-// wasReset reports whether a node has been silent since its silence was reset on this replica.
-func (t *Tracker) wasReset(id string) bool {
+// onlyLaunched reports whether a node has been silent since this replica launched it.
+func (t *Tracker) onlyLaunched(id string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.beats[id] < t.heard[id]

@@ -125,9 +125,6 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 		if err == nil && v.Relocation.Move != nil {
 			continue
 		}
-		if err == nil && v.HostID == s.host.ID {
-			errs = append(errs, s.noteStall(ctx, v, vm.Stalled))
-		}
 		switch {
 		case errors.Is(err, store.ErrNotFound):
 			errs = append(errs, s.unknownVM(ctx, vm))
@@ -135,22 +132,8 @@ func (s *sweep) vms(ctx context.Context) (here map[string]bool, err error) {
 			errs = append(errs, err)
 		case v.HostID != s.host.ID:
 			s.Log.Warn("a VM was moved to another host; move it back so that Pleiad can manage it", "vm", v.ID, "from", v.Host, "to", s.host.Title())
-		case shouldRun(v) && vm.Stalled != "":
-			// Only trying shows whether the cause is gone. A node's silence keeps counting, so that
-			// it is replaced if this does not help.
-			errs = append(errs, s.VMs.PowerOn(ctx, s.driver, v))
-		case v.IsNode() && v.State == model.VMStarted && vm.Power == hypervisor.Running:
-			errs = append(errs, s.noteRestart(ctx, v, vm.Booted.UnixMilli()))
-		case shouldRun(v) && vm.Power == hypervisor.Stopped:
-			s.Log.Info("starting a VM that should run but is stopped", "vm", v.ID, "host", s.host.Title())
-			errs = append(errs, s.VMs.Restart(ctx, s.w, s.driver, v))
-		case v.State == model.VMSuspended && v.TaskID == "" && vm.Power == hypervisor.Stopped:
-			// Its memory was lost when the host lost power.
-			errs = append(errs, vms.Change(ctx, s.w, v.ID, func(v *model.VM) {
-				if v.State == model.VMSuspended && v.TaskID == "" {
-					v.State = model.VMStopped
-				}
-			}))
+		default:
+			errs = append(errs, s.VMs.Sighted(ctx, s.w, s.driver, v, vm))
 		}
 	}
 	return here, errors.Join(append(errs, s.setPresent(ctx, known, here))...)
@@ -184,36 +167,6 @@ func remainsOf(r store.Reader, id string) (*model.Remains, error) {
 		return nil, err
 	}
 	return all[0], err
-}
-
-func shouldRun(v *model.VM) bool {
-	return v.State == model.VMStarted && !v.Deleting && !v.PowerOff && v.TaskID == ""
-}
-
-// noteStall records why the host has paused a VM. An empty reason removes the record.
-func (s *sweep) noteStall(ctx context.Context, v *model.VM, why string) error {
-	if model.ConditionOf(v.Conditions, vms.ConditionRunning).Message == why {
-		return nil
-	}
-	return vms.Change(ctx, s.w, v.ID, func(v *model.VM) {
-		v.Conditions = slices.DeleteFunc(v.Conditions, func(c model.Condition) bool { return c.Type == vms.ConditionRunning })
-		if why != "" {
-			v.Conditions = model.SetCondition(v.Conditions, model.Condition{
-				Type: vms.ConditionRunning, Status: "False", Reason: "PausedByHost", Message: why, Time: s.Now(),
-			})
-		}
-	})
-}
-
-// noteRestart records that the hypervisor has restarted a silent node, which gives the node time
-// to boot. Only the first restart counts, so that a node that keeps crashing is still replaced.
-func (s *sweep) noteRestart(ctx context.Context, v *model.VM, booted int64) error {
-	now := s.Now()
-	heard := now - s.VMs.Tracker.Silent(v.ID, now)
-	if booted <= heard || booted > now || v.RestartedTime > heard {
-		return nil
-	}
-	return vms.Change(ctx, s.w, v.ID, func(v *model.VM) { v.RestartedTime = booted })
 }
 
 // setPresent records whether each started VM is present on its host.

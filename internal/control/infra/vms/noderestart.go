@@ -8,8 +8,8 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// BeginNodeRestart stores the task that restarts the VM of a cluster's node. The node's silence counts
-// from now, so that it is not replaced while it boots.
+// BeginNodeRestart stores the task that restarts the VM of a cluster's node. The node gets time to boot,
+// so that it is not replaced meanwhile.
 func BeginNodeRestart(b tasks.Base, tx *store.Tx, clusterID, id string) (taskID string, _ error) {
 	v, err := idleVM(tx, b.Store, clusterID, id, opRestart)
 	if err != nil {

@@ -28,7 +28,7 @@ const (
 	conditionCreated = "Created"
 	// ConditionPresent is False while the host of a started VM says that it has no such VM.
 	ConditionPresent = "Present"
-	// ConditionRunning exists, and is False, while the host has paused a started VM by itself.
+	// ConditionRunning exists, and is False, while the host says that a VM that should run does not.
 	ConditionRunning = "Running"
 	// ConditionPoweredOff is False while a VM that must not run cannot be powered off.
 	ConditionPoweredOff = "PoweredOff"
@@ -62,8 +62,8 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 		case e.New == nil:
 		case e.Old != nil && e.New.Deleting && !e.Old.Deleting:
 			w.Restart(e.ID) // cancel any creation in progress
-		case e.Old == nil || e.Old.State != e.New.State || e.Old.PowerOff != e.New.PowerOff:
-			// Ignore condition changes, or a failed attempt would cancel its own backoff.
+		case e.Old == nil || e.Old.State != e.New.State || e.Old.PowerOff != e.New.PowerOff, isOff(e.New) && !isOff(e.Old):
+			// Ignore other condition changes, or a failed attempt would cancel its own backoff.
 			w.Wake(e.ID)
 		}
 	})
@@ -89,7 +89,7 @@ func (r *Reconciler) followHosts(w *reconcile.Waker, waits func(*model.VM) bool)
 	})
 }
 
-// Reconcile creates, powers off or deletes a VM.
+// Reconcile creates, restarts, powers off or deletes a VM.
 func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (time.Duration, error) {
 	v, err := store.VMs.Get(r.Store, id)
 	if err != nil {
@@ -121,6 +121,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		if err = r.powerOff(ctx, w, v); err != nil {
 			err = errors.Join(err, r.setCondition(ctx, w, v.ID, ConditionPoweredOff, r.Explain(err)))
 		}
+	case isOff(v) && !v.IsStandalone():
+		err = r.restart(ctx, w, v)
 	}
 	if hosts.Failed(err) {
 		w.Wake(hosts.Noun, v.HostID) // check whether the whole host is down
@@ -134,7 +136,7 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, v *model.V
 	switch {
 	case err != nil:
 	case v.IsNode():
-		r.Tracker.Heard(v.ID, r.Now()) // measure its silence from now
+		r.Tracker.Launched(v.ID, r.Now())
 		return w.Update(ctx, func(tx *store.Tx) error { return markLaunched(tx, v.ID, watch.laps) })
 	default:
 		return r.endTask(ctx, w, v, nil, func(tx *store.Tx, v *model.VM) error {
@@ -407,26 +409,4 @@ func (r *Reconciler) abandon(ctx context.Context, w *reconcile.Writer, id string
 		}
 		return errors.Join(store.Orphans.Put(tx, o), r.forget(tx, v))
 	})
-}
-
-// Restart starts a VM that should run but is stopped. A standalone VM is restarted through a
-// task, to avoid racing with user operations.
-func (r *Reconciler) Restart(ctx context.Context, w *reconcile.Writer, d hypervisor.Driver, was *model.VM) error {
-	if was.IsStandalone() {
-		return r.beginStart(ctx, w, was)
-	}
-	r.Tracker.ResetSilence(was.ID, r.Now()) // measure its silence from now
-	return r.PowerOn(ctx, d, was)
-}
-
-// PowerOn starts or resumes a VM that should run, without a task.
-func (r *Reconciler) PowerOn(ctx context.Context, d hypervisor.Driver, was *model.VM) error {
-	if err := d.StartVM(ctx, was.Instance()); err != nil {
-		return err
-	}
-	v, err := store.VMs.Get(r.Store, was.ID)
-	if err != nil || !v.PowerOff && v.State != model.VMStopped {
-		return store.IgnoreNotFound(err)
-	}
-	return d.StopVM(ctx, v.Instance(), stopGrace) // a power-off was requested in the meantime
 }

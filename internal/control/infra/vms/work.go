@@ -78,9 +78,14 @@ var operations = map[string]operation{
 			return j.host.StartVM(ctx, j.vm.Instance())
 		},
 		end: func(_ *store.Tx, v *model.VM, cause *model.Error) error {
-			if cause != nil && !hosts.Failed(cause) {
-				v.State = model.VMStopped // even if it ran before its host went down
+			if cause == nil || hosts.Failed(cause) {
+				return nil
 			}
+
+			if v.State == model.VMStarted { // it ran before its host went down, so nobody waits for this task
+				v.Conditions = model.SetCondition(v.Conditions, refusedStart(cannotStart(v, cause)))
+			}
+			v.State = model.VMStopped
 			return nil
 		}},
 	opResize: {from: []model.VMState{model.VMStopped}, needs: model.CapabilityResize, do: resize, end: endResize},
@@ -257,7 +262,7 @@ func (r *Reconciler) beginStart(ctx context.Context, w *reconcile.Writer, was *m
 		if err != nil || v.State != model.VMStarted || v.Deleting || v.TaskID != "" {
 			return store.IgnoreNotFound(err)
 		}
-		v.TaskID = task.ID
+		v.TaskID, v.Conditions = task.ID, model.SetCondition(v.Conditions, r.stopped(v))
 		return errors.Join(tasks.SetProject(tx, task, v.ProjectID), store.VMs.Put(tx, v), store.Tasks.Put(tx, task))
 	})
 }

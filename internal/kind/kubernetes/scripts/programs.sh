@@ -11,8 +11,9 @@ kubelet_crash() {
   echo "the kubelet keeps crashing: $(journalctl --unit kubelet.service --lines 2000 --output cat | cause)"
 }
 
-# The kubelet answers before it has started all its parts, so it must also have run for a while.
+# The kubelet answers before it has started all its parts. The socket for device plugins is among the last.
 kubelet_serves() {
+  grep -q /var/lib/kubelet/device-plugins/kubelet.sock /proc/net/unix || return
   age=$(ps -o etimes= -p "$(systemctl show --property MainPID --value kubelet.service)" 2>/dev/null) && [ "$age" -ge 5 ] &&
     timeout 10 busybox wget -q -Y off -O /dev/null http://127.0.0.1:10248/healthz 2>/dev/null
 }

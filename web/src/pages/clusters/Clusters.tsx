@@ -21,7 +21,7 @@ import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { Copyable } from "../../ui/Copy";
 import { lazy } from "../../ui/lazy";
-import { Notice } from "../../ui/Notice";
+import { Notice, ProblemNotice } from "../../ui/Notice";
 import { Card, Facts, Loading, Page, Split, Tabs } from "../../ui/Page";
 import { Table, type Column } from "../../ui/Table";
 import { useAsync, useTick } from "../../ui/useAsync";
@@ -143,7 +143,15 @@ function Health({ cluster }: { cluster: Cluster }) {
       fetched.value?.data?.conditions?.find((c) => c.type === condition.type) ?? {};
     return observedTime > (condition.observedTime ?? 0) ? { ...condition, observedTime } : condition;
   });
-  return <Conditions of={{ conditions }} starting={cluster.state === "CREATING"} />;
+  const { status, problem, action } = cluster.health ?? {};
+  return (
+    <>
+      {problem && cluster.state === "READY" && (
+        <ProblemNotice tone={status === "DOWN" ? "bad" : "warn"} problem={{ message: problem, action }} />
+      )}
+      <Conditions of={{ conditions }} starting={cluster.state === "CREATING"} />
+    </>
+  );
 }
 
 const nodeColumns: Column<VM>[] = [

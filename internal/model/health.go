@@ -1,0 +1,52 @@
+package model
+
+// HealthStatus is the server's verdict on a cluster, a host or a VM. Unlike the state, it follows what has been observed.
+type HealthStatus string
+
+// Values of HealthStatus.
+const (
+	HealthHealthy HealthStatus = "HEALTHY"
+	// HealthDegraded is for an object that has a problem, but may still serve.
+	HealthDegraded HealthStatus = "DEGRADED"
+	HealthDown     HealthStatus = "DOWN"
+	// HealthUnknown is for an object of which nobody can tell whether it serves.
+	HealthUnknown HealthStatus = "UNKNOWN"
+	// HealthPending is for a cluster that is being created or deleted.
+	HealthPending HealthStatus = "PENDING"
+)
+
+// Health is computed for each answer, and never stored.
+type Health struct {
+	Status  HealthStatus `json:"status" enum:"HEALTHY,DEGRADED,DOWN,UNKNOWN,PENDING"`
+	Problem string       `json:"problem,omitempty" doc:"The first of the problems."`
+	Action  string       `json:"action,omitempty" doc:"What to do about that problem."`
+
+	ReadyNodes int `json:"readyNodes,omitempty" doc:"Number of a cluster's nodes that are Ready."`
+	Nodes      int `json:"nodes,omitempty" doc:"Number of a cluster's nodes."`
+}
+
+// HealthSeverity says whether a finding about a cluster needs attention.
+type HealthSeverity string
+
+// Values of HealthSeverity. A cluster that has only notes is healthy.
+const (
+	HealthProblem HealthSeverity = "problem"
+	HealthNote    HealthSeverity = "note"
+)
+
+// HealthFinding is one thing that is wrong with a cluster, or worth knowing.
+type HealthFinding struct {
+	Severity HealthSeverity `json:"severity" enum:"problem,note"`
+	Kind     string         `json:"kind" doc:"One of task, condition, add-on, node, backup and undo."`
+	Subject  string         `json:"subject" doc:"The task's operation, the condition's type, or the name of the add-on or node."`
+	Message  string         `json:"message"`
+	Action   string         `json:"action"`
+}
+
+// HealthReport is the result of a cluster's check.
+type HealthReport struct {
+	ID       string          `json:"id"`
+	Name     string          `json:"name"`
+	Healthy  bool            `json:"healthy"`
+	Findings []HealthFinding `json:"findings" doc:"The problems come first."`
+}
