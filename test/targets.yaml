@@ -21,7 +21,7 @@ groups:
   kubernetes: internal/kind/{kubernetes,lifecycle,floating}/ internal/node/*.go nodeimage/kubernetes/{files,modules,versions}
   data: internal/control/cluster/{backups,changelogs,copies,datadisks}/ internal/control/infra/{buckets,disks}/ internal/blob/
   contents: internal/control/cluster/{contents,databackups,datarestores,mounts}/ internal/control/infra/repositories/ internal/{restic,kind/kubeobjects}/
-  repair: internal/control/cluster/{clusters,observer,servicing}/ internal/control/infra/{nodes,vms}/
+  repair: internal/control/cluster/{clusters,nodefacts,observer,servicing}/ internal/control/infra/{nodes,vms}/
   addons: nodeimage/kubernetes/addons/ internal/node/{csi,installer}/ internal/control/cluster/{addons,volumes}/
   trial: test/e2e/{kinds,kindclient}_
   drivers: internal/hypervisor/{conformance,cloudkit}/

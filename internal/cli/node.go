@@ -83,7 +83,8 @@ func nodeList(s *session) *cobra.Command {
 		}
 		columns := nodeColumns
 		if s.out.format == formatTable { // people need no ids, and no empty columns
-			columns = slices.DeleteFunc(slices.Insert(slices.Clone(columns[1:]), len(columns)-2, nodeRestarts), func(c column[types.ClusterNode]) bool {
+			columns = slices.Insert(slices.Clone(columns[1:]), len(columns)-2, nodeRestarts)
+			columns = slices.DeleteFunc(columns, func(c column[types.ClusterNode]) bool {
 				return len(all) > 0 && !slices.ContainsFunc(all, func(n types.ClusterNode) bool { return c.value(n) != "" })
 			})
 		}

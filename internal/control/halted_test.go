@@ -126,7 +126,8 @@ func TestNodeStartsOnceTheCauseIsGone(t *testing.T) {
 
 	h.Nodes.Tracker.Heard(h.node.ID, h.w.Clock.Now().UnixMilli())
 	h.pass(time.Second)
-	left := slices.Concat(getVM(h.w, h.node.ID).Conditions, fetch(h.w, store.Hosts, h.node.HostID).Conditions, getCluster(h.w, h.cluster).Conditions)
+	host := fetch(h.w, store.Hosts, h.node.HostID)
+	left := slices.Concat(getVM(h.w, h.node.ID).Conditions, host.Conditions, getCluster(h.w, h.cluster).Conditions)
 	if i := slices.IndexFunc(left, func(c model.Condition) bool { return strings.Contains(c.Message, "cannot start") }); i >= 0 {
 		t.Errorf("got condition %+v, want none about the start", left[i])
 	}

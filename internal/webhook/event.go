@@ -96,7 +96,8 @@ func Changes(announced map[string]string, cl *model.Cluster, settling bool) (cha
 // conditionHealthy stands for the problems that are no conditions, such as a task that waits or an add-on that fails.
 const conditionHealthy = "Healthy"
 
-// withVerdict returns a cluster's conditions. Unless one of them is a problem, it adds one for the verdict, which then stays until the cluster is healthy.
+// withVerdict returns a cluster's conditions. Unless one of them is a problem, it adds one for the verdict,
+// which then stays until the cluster is healthy.
 func withVerdict(cl *model.Cluster, isAnnounced bool) []model.Condition {
 	isProblem := func(c model.Condition) bool { return c.Status != health.True && health.Rate(c) == health.Problem }
 	if cl.Health == nil || !isAnnounced && slices.ContainsFunc(cl.Conditions, isProblem) {

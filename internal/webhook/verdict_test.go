@@ -10,7 +10,8 @@ import (
 func TestProblemsThatAreNoConditions(t *testing.T) {
 	var box Outbox
 	news := func(status model.HealthStatus, dns string) (got string) {
-		cl := &model.Cluster{State: model.ClusterReady, Conditions: []model.Condition{{Type: "DNSReady", Status: dns}}, Health: &model.Health{Status: status}}
+		cl := &model.Cluster{State: model.ClusterReady, Health: &model.Health{Status: status}}
+		cl.Conditions = []model.Condition{{Type: "DNSReady", Status: dns}}
 		changed := box.News(cl, "", false)
 		box.Announce(Cluster{}, changed, 1)
 		for _, c := range changed {

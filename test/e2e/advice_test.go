@@ -257,7 +257,7 @@ func adviseNomad(t *testing.T, b *box) {
 }
 
 func advisePostgreSQL(t *testing.T, b *box) {
-	goThrough(t, b, "db", "postgresql", map[string]int{"server": 1}, []mishap{
+	goThrough(t, b, "db", "postgresql", map[string]int{"server": 1, "replica": 0}, []mishap{
 		{"the pool keeps crashing", func(t *testing.T, d database) {
 			breakUnit(t, b, d.name, "db-server-0", "pgbouncer", "/usr/sbin/pgbouncer /etc/pgbouncer/missing.ini")
 			awaitCondition(t, b, d.name, 3*time.Minute, model.ConditionProgramsRunning, "False", "missing.ini")

@@ -76,7 +76,7 @@ var rooms = [][]string{
 	{"internal/control/cluster/webhooks", "internal/control/cluster/changelogs", "internal/control/cluster/copies"},
 	{"internal/control/cluster/addons", "internal/control/cluster/endpoints", "internal/control/cluster/volumes", "internal/control/cluster/datadisks", "internal/control/cluster/sidetask"},
 	{"internal/control/cluster/admission", "internal/control/cluster/restoretests", "internal/control/cluster/disruptions",
-		"internal/control/cluster/conversions"},
+		"internal/control/cluster/conversions", "internal/control/cluster/nodefacts"},
 	{"internal/control/cluster/updates", "internal/control/cluster/actions", "internal/control/cluster/teardown"},
 	{"internal/control/cluster/clusters"},
 	{"internal/control/cluster/monitoring", "internal/control/cluster/imports", "internal/control/cluster/logins",

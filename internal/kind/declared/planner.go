@@ -47,7 +47,7 @@ func (c *cluster) setPlans(d *kind.Decision) []model.Condition {
 	appendMend(c)
 	appendRestoreTest(c)
 	if c.ListsWorkloads && c.Control.Up() {
-		c.CheckWorkloads(d, c.kind.control().Workloads.exec(p.scopeOf(c.Control.Leader)))
+		lifecycle.CheckWorkloads(c.Cluster, d, c.kind.control().Workloads.exec(p.scopeOf(c.Control.Leader)))
 	}
 	return conditions
 }

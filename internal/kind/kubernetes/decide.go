@@ -28,7 +28,7 @@ func (Kind) Decide(v kind.View) kind.Decision {
 	d := s.Cluster.Decide(requests, func(d *kind.Decision) {
 		if !s.store.waitsForCredentials() {
 			egress, d.AddOns = s.setPlans(img, system)
-			s.CheckWorkloads(d, append([]string{"env", asAdmin}, shell(workloadsScript)...))
+			lifecycle.CheckWorkloads(s.Cluster, d, append([]string{"env", asAdmin}, shell(workloadsScript)...))
 		}
 	})
 	s.restore.retire(&d)

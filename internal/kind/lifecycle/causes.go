@@ -68,7 +68,7 @@ func (c assessor) crashAdvice(n *Node) string {
 	spec := c.View.Cluster
 	read := "read 'pleiad node logs " + n.Spec.Name + " --unit " + n.Crash.Name + "'"
 	switch pool := spec.Pool(n.Spec.Pool); {
-	case c.mayHaveLostData(n):
+	case outage(c).mayHaveLostData(n):
 		return read + "; if the data is damaged, run 'pleiad cluster recover " + spec.Name + " --backup " + model.NewestBackup + "'"
 	case pool != nil && len(pool.Settings) > 0:
 		return read + "; if a setting is the cause, change it with 'pleiad cluster pool update " + spec.Name + " " + pool.Name + " --set NAME=VALUE'"
@@ -79,7 +79,7 @@ func (c assessor) crashAdvice(n *Node) string {
 }
 
 // mayHaveLostData reports whether the program with the data crashes on all voters, so that only a backup helps.
-func (c *Cluster) mayHaveLostData(n *Node) bool {
+func (c outage) mayHaveLostData(n *Node) bool {
 	losesData := func(n *Node) bool { return n.Crash != nil && n.Crash.KeepsData && n.Unhealthy() }
 	return c.Restorable && n.group == c.Control && losesData(n) && c.Control.Nodes.Where(isVoter).Every(losesData)
 }

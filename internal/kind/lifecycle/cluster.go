@@ -44,7 +44,7 @@ func New(v *kind.View, specs []kind.NodeSpec, software Software) *Cluster {
 			continue
 		}
 		if n.Standing = software.Standing(n); n.Member || n.Up {
-			n.Symptoms, n.Crash = software.Symptoms(n), c.crashOf(n)
+			n.Symptoms, n.Crash = software.Symptoms(n), n.firstCrash(software)
 		}
 		if (recovery{c}).abandons(n) {
 			n.Up, n.Voter, n.Departure = false, false, Dismissed

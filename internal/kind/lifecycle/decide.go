@@ -25,14 +25,14 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 		setPlans(&d)
 		recovery{c}.remember()
 	}
-	d.Stop, d.Remove, d.Replace = c.stoppable(), c.removable(), replacer{c}.replacements()
+	d.Stop, d.Remove, d.Replace = remover{c}.stoppable(), remover{c}.removable(), replacer{c}.replacements()
 	d.Noted, d.Ended = c.Budget.noted, c.Budget.ended
 	settled := c.View.Cluster.State != model.ClusterCreating
 	for _, n := range c.All {
 		if n.Member && settled {
 			n.MoveTo(nodestate.LaneNetwork, firewall.Step, egress.StepDNS, egress.StepTime, egress.StepFiles, egress.StepApply, egress.StepBack)
 		}
-		c.watch(n, settled && c.View.Cluster.Restore == nil)
+		n.watch(c.software, settled && c.View.Cluster.Restore == nil)
 		n.Tell(&d)
 	}
 	return d

@@ -11,13 +11,13 @@ import (
 
 // watch adds the observation of its disks and programs to a node that serves or is observed. A leader that is
 // at its limit of observations does without for that time.
-func (c *Cluster) watch(n *Node, settled bool) {
+func (n *Node) watch(software Software, settled bool) {
 	serving := settled && n.Wanted && n.Up
 	switch others := len(n.Plan.Observe); {
 	case others == 0 && !serving, others == plan.MaxObservations:
 	case n.Wanted:
 		disks := diskspace.Observation(n.Spec.Workload, n.Spec.DataDisk.Path)
-		n.Plan.Observe = append(n.Plan.Observe, programs.Watch(disks, c.software.Programs(n)))
+		n.Plan.Observe = append(n.Plan.Observe, programs.Watch(disks, software.Programs(n)))
 	case n.Observes(diskspace.ObservationID): // a surplus node needs no new plan for this
 		told := n.Node.Plan.Observe
 		n.Plan.Observe = append(n.Plan.Observe, told[slices.IndexFunc(told, isDiskObservation)])
@@ -29,12 +29,12 @@ func (n *Node) restarts() []model.ProgramRestarts {
 	return programs.Restarts(n.Look(diskspace.ObservationID).Output)
 }
 
-func (c *Cluster) crashOf(n *Node) *programs.Crash {
+func (n *Node) firstCrash(software Software) *programs.Crash {
 	restarts := n.restarts()
 	if len(restarts) == 0 {
 		return nil
 	}
-	return programs.FirstCrash(c.software.Programs(n), restarts)
+	return programs.FirstCrash(software.Programs(n), restarts)
 }
 
 func isDiskObservation(o plan.Observation) bool { return o.ID == diskspace.ObservationID }

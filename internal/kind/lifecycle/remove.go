@@ -128,12 +128,12 @@ func laneOf(leaving *Node) string {
 
 // stoppable returns the ids of the surplus nodes to power off because they are silent, so that
 // their workloads do not run twice.
-func (c *Cluster) stoppable() []string {
+func (c remover) stoppable() []string {
 	return ids(c.Surplus.Where(func(n *Node) bool { return n.Known && n.Health.Stoppable() && c.Budget.mayStop(n) }))
 }
 
 // removable returns the ids of the surplus nodes that the cluster has forgotten, or never knew.
-func (c *Cluster) removable() []string {
+func (c remover) removable() []string {
 	return ids(c.Surplus.Where(func(n *Node) bool {
 		g := c.wardenOf(n)
 		return !n.Node.VM.Deleting && (!n.Known || g.Up() && g.Leader.Done(c.software.ForgetStep(n)))

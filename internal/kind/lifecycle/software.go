@@ -40,7 +40,7 @@ type Traits struct {
 	EverUp bool
 	// Restorable is set if the cluster can have backups.
 	Restorable bool
-	// ListsWorkloads is set if the kind calls Cluster.CheckWorkloads.
+	// ListsWorkloads is set if the kind calls CheckWorkloads.
 	ListsWorkloads bool
 	// Endpoint is the URL of the cluster's API.
 	Endpoint string

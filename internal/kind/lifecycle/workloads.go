@@ -46,7 +46,7 @@ func (c census) disrupts() bool {
 
 // CheckWorkloads extends the leader's plan, which must be complete otherwise. list is a command that prints a line
 // for each of the users' workloads that does not run.
-func (c *Cluster) CheckWorkloads(d *kind.Decision, list []string) {
+func CheckWorkloads(c *Cluster, d *kind.Decision, list []string) {
 	survey, spec := census{c}, c.View.Cluster
 	if !survey.applies() || len(c.Control.Leader.Plan.Steps) == 0 {
 		return

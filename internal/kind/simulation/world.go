@@ -286,7 +286,8 @@ func (w *World) CarryOut() error {
 
 // Idle reports whether there is nothing to do.
 func Idle(d kind.Decision) bool {
-	return d.Workloads == nil && len(d.Issue)+len(d.Noted)+len(d.Ended)+len(d.Apply)+len(d.Publish)+len(d.Stop)+len(d.Remove)+len(d.Replace)+len(d.Forget) == 0
+	onNodes := len(d.Apply) + len(d.Stop) + len(d.Remove) + len(d.Replace)
+	return d.Workloads == nil && onNodes+len(d.Issue)+len(d.Noted)+len(d.Ended)+len(d.Publish)+len(d.Forget) == 0
 }
 
 // RunAll creates and deletes VMs, and lets all nodes that are reporting run their plans, until

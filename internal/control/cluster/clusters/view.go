@@ -10,13 +10,10 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
+	"github.com/pleiad/pleiad/internal/control/cluster/nodefacts"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
-	"github.com/pleiad/pleiad/internal/control/infra/hosts"
-	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
-	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -131,7 +128,7 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 		if !include(vm) {
 			continue
 		}
-		n, err := c.node(vm, v, cl)
+		n, err := nodefacts.Of(c.Store, c.Tracker, vm, &v)
 		if err != nil {
 			return v, err
 		}
@@ -141,45 +138,4 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 	disruptions.Complete(&v)
 	err = datadisks.MarkEmpty(c.Store, &v)
 	return v, err
-}
-
-// silence returns the milliseconds since a node's last heartbeat. A server that has just started cannot know
-// that, but it does not take a node for alive that the last one had found silent.
-func (c *Core) silence(vm *model.VM, cl *model.Cluster, now int64) int64 {
-	silence := c.Tracker.Silent(vm.ID, now)
-	if slices.Contains(cl.SilentNodes, vm.ID) && c.Tracker.LastHeartbeat(vm.ID) == 0 {
-		return max(silence, nodestate.SilentAfter.Milliseconds())
-	}
-	return silence
-}
-
-// node returns what is known about one node of a cluster.
-func (c *Core) node(vm *model.VM, v kind.View, cl *model.Cluster) (kind.Node, error) {
-	n := kind.Node{
-		VM: vm, Image: v.Image, Silent: c.silence(vm, cl, v.Now),
-		Missing: model.ConditionOf(vm.Conditions, vms.ConditionPresent).Status == "False",
-	}
-	if halt := model.ConditionOf(vm.Conditions, vms.ConditionRunning); halt.Time >= c.Tracker.LastHeartbeat(vm.ID) {
-		n.Halt = halt
-	}
-	if vm.SourceImageID != cl.ImageID {
-		img, err := store.Images.Get(c.Store, vm.SourceImageID)
-		if err != nil {
-			return n, err // an image cannot be deleted while VMs use it
-		}
-		n.Image = img.Node
-	}
-	off := model.ConditionOf(vm.Conditions, vms.ConditionPoweredOff)
-	h, err := store.Hosts.Get(c.Store, vm.HostID)
-	n.HostRestarts = err == nil && h.Facts.RestartsVMs
-	n.BootsSlowly = err == nil && h.Facts.BootsSlowly
-	n.HostSpreads = err == nil && h.Facts.Machines > 1
-	n.HostSilent = err != nil || !h.Answers() || (off.Status == "False" && v.Now-off.Time >= hosts.OrphanAfter.Milliseconds())
-	if p, err := nodes.Plans.Get(c.Store, vm.ID); err == nil && len(p.Steps) > 0 { // a former spare starts without steps
-		n.Plan = p
-	}
-	if r, err := nodes.Reports.Get(c.Store, vm.ID); err == nil {
-		n.Report = r
-	}
-	return n, nil
 }

@@ -94,7 +94,9 @@ func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID str
 	if box, err := outboxOf(a.Store, hookID, cl.ID); err != nil || len(box.News(cl, failedTask, settling)) == 0 {
 		return err
 	}
-	from := webhook.Cluster{ID: cl.ID, Name: cl.Name, ProjectID: cl.ProjectID, Project: a.projectName(cl.ProjectID), Health: cl.Health.Status}
+	from := webhook.Cluster{
+		ID: cl.ID, Name: cl.Name, ProjectID: cl.ProjectID, Project: a.projectName(cl.ProjectID), Health: cl.Health.Status,
+	}
 	return w.Update(ctx, func(tx *store.Tx) error {
 		box, err := outboxOf(tx, hookID, cl.ID)
 		if err != nil {
