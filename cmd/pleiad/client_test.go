@@ -20,7 +20,7 @@ var clientPackages = []string{
 	"internal/manifest", "internal/manifest/local", "internal/mask", "internal/operation", "internal/option", "internal/input/window",
 	// for "kind init" and "kind check"
 	"internal/kind/declared", "internal/kind/diskspace", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
-	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/shellcode", "internal/kind/simulation", "internal/input/yamlfile", "kinds",
+	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/programs", "internal/kind/shellcode", "internal/kind/simulation", "internal/input/yamlfile", "kinds",
 }
 
 // clientModules are the other modules that it may link.

@@ -140,7 +140,7 @@ func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) 
 			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c}, Machines: fakeMachines{c},
 			Subnets: fakeSubnets{c}, Deployments: fakeDeployments{c}, Clusters: fakeClusters{c}, Monitoring: fakeMonitoring{c}, AddOns: fakeClusters{c}, VMs: fakeVMs{c},
 			Disks: fakeDisks{c}, Tasks: fakeTasks{c}, Accounts: fakeAccounts{c}, Authority: fakeAuthority{c},
-			Protection: fakeProtection{c}, Deleted: fakeDeleted{c},
+			Protection: fakeProtection{c}, Deleted: fakeDeleted{c}, Observer: fakeObserver{},
 			DataBackups: fakeData{c}, DataRestores: fakeData{c}, Repositories: fakeData{c},
 			ClusterTypes: fakeClusterTypes{}, SetupLinks: fakeSetup{c}, Prerequisites: fakeSetup{c}, Webhooks: fakeWebhooks{c},
 		},

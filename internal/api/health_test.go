@@ -14,6 +14,15 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+// fakeObserver shows clusters as they are stored.
+type fakeObserver struct{}
+
+func (fakeObserver) Observe(cl *model.Cluster) model.Cluster { return *cl }
+
+func (fakeObserver) Check(id string) (model.HealthReport, error) {
+	return model.HealthReport{ID: id, Findings: []model.HealthFinding{}}, nil
+}
+
 // ticks is a Watcher that sends a tick after each of its functions.
 type ticks []func()
 

@@ -45,7 +45,7 @@ var clusters = resource[types.Cluster, client.Clusters]{
 	scripted:  map[string]func(types.Cluster) string{"Conditions": func(c types.Cluster) string { return conditionsText(c.Conditions) }},
 	forPeople: companyColumns(func(c types.Cluster) types.Egress { return c.Egress }, func(c types.Cluster) []string { return c.PasswordsFor }),
 	optional:  []column[types.Cluster]{clusterReadyNodes, clusterOperations, clusterOutdated},
-	verdict:   verdict[types.Cluster]{func(c types.Cluster) *types.Health { return c.Health }, "cluster check"},
+	verdict:   verdict[types.Cluster]{func(c types.Cluster) *types.Health { return c.Health }, "run 'pleiad cluster check %s'"},
 	fetched:   rolesColumn,
 	state:     func(c types.Cluster) string { return string(c.State) },
 	list:      client.Clusters.List,

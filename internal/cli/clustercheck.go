@@ -162,6 +162,7 @@ func clusterVMs(s *session) *cobra.Command {
 			return err
 		}
 		shown := vms
+		shown.verdict = verdict[types.VM]{} // the readiness says more
 		shown.optional = append(slices.Clip(vms.optional), readinessColumn(found), column[types.VM]{"Duty", func(v types.VM) string { return v.Duty }})
 		return shown.printAll(s.out, nodes)
 	})

@@ -11,8 +11,8 @@ import (
 // verdict is how the commands of a noun show the server's verdict on the health of its objects.
 type verdict[T any] struct {
 	of func(T) *types.Health
-	// command tells more about an object whose name follows.
-	command string
+	// advice says how to learn more about an object, whose name it takes.
+	advice string
 }
 
 // health returns the zero value if the server gives no verdict.
@@ -28,19 +28,23 @@ func (v verdict[T]) column() column[T] {
 	return column[T]{"Health", func(item T) string { return string(v.health(item).Status) }}
 }
 
-// detail is for a single object.
-func (v verdict[T]) detail() column[T] {
-	return column[T]{"Health", func(item T) string {
-		h := v.health(item)
-		text := string(h.Status)
-		if h.Problem != "" {
-			text += ": " + oneLine(h.Problem)
-		}
-		if h.Action != "" {
-			text += "\n  Next: " + oneLine(h.Action)
-		}
-		return text
-	}}
+// addTo puts the verdict on one object, with its first problem, below the state in its details.
+func (v verdict[T]) addTo(details []column[T], item T) []column[T] {
+	h := v.health(item)
+	if h.Status == "" {
+		return details
+	}
+
+	text := string(h.Status)
+	if h.Problem != "" {
+		text += ": " + oneLine(h.Problem)
+	}
+	if h.Action != "" {
+		text += "\n  Next: " + oneLine(h.Action)
+	}
+
+	state := slices.IndexFunc(details, func(c column[T]) bool { return c.title == "State" })
+	return slices.Insert(slices.Clone(details), state+1, column[T]{"Health", func(T) string { return text }})
 }
 
 // hint ends a list with the command for the first object that has a problem.
@@ -53,7 +57,7 @@ func (v verdict[T]) hint(p *printer, items []T, refOf func(T) ref) {
 	}
 
 	first := refOf(ill[0])
-	p.say("Not healthy: %d. To see why, run 'pleiad %s %s'", len(ill), v.command, cmp.Or(oneLine(first.Name), first.ID))
+	p.say("Not healthy: %d. To see why, %s", len(ill), fmt.Sprintf(v.advice, cmp.Or(oneLine(first.Name), first.ID)))
 }
 
 var clusterReadyNodes = column[types.Cluster]{"Ready nodes", func(c types.Cluster) string {

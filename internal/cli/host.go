@@ -24,7 +24,7 @@ var hosts = resource[types.Host, client.Hosts]{
 	ref:        func(h types.Host) ref { return ref{h.ID, h.Title()} },
 	otherNames: func(h types.Host) []string { return []string{h.Address} },
 	name:       &column[types.Host]{"Name", func(h types.Host) string { return h.Name }},
-	verdict:    verdict[types.Host]{func(h types.Host) *types.Health { return h.Health }, "host show"},
+	verdict:    verdict[types.Host]{func(h types.Host) *types.Health { return h.Health }, "run 'pleiad host show %s'"},
 	columns: []column[types.Host]{
 		{"ID", func(h types.Host) string { return h.ID }},
 		{"State", func(h types.Host) string { return string(h.State) }},

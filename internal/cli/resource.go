@@ -176,12 +176,11 @@ func (r resource[T, C]) printAll(p *printer, items []T) error {
 
 // print prints the details of an object.
 func (r resource[T, C]) print(p *printer, v T) error {
-	r.optional = append([]column[T]{r.verdict.detail()}, r.optional...)
 	if r.details == nil {
 		return printObject(p, r.forOutput(p, r.columns, v), v)
 	}
 	if p.format == formatTable {
-		return printObject(p, r.forOutput(p, slices.Concat(r.details, r.forPeople), v), v)
+		return printObject(p, r.forOutput(p, r.verdict.addTo(slices.Concat(r.details, r.forPeople), v), v), v)
 	}
 	return printObject(p, r.forOutput(p, r.details, v), v)
 }

@@ -54,7 +54,7 @@ var vms = resource[types.VM, client.VMs]{
 		{"Error", func(v types.VM) string { return errorText(v.Error) }},
 		{"Conditions", func(v types.VM) string { return conditionsText(v.Conditions) }},
 	},
-	verdict: verdict[types.VM]{func(v types.VM) *types.Health { return v.Health }, "vm show"},
+	verdict: verdict[types.VM]{func(v types.VM) *types.Health { return v.Health }, "run 'pleiad vm show %s'"},
 	optional: []column[types.VM]{
 		{"Container image", func(v types.VM) string { return v.ContainerImage }},
 		{"Deletion protection", func(v types.VM) string { return onText(v.DeletionProtection) }},

@@ -29,7 +29,7 @@ func (c assessor) haltConditions() []model.Condition {
 
 func (c assessor) haltAdvice(n *Node) string {
 	onHost := cmp.Or(n.Node.Halt.Action, "ask an operator to remove the cause on host "+n.Node.VM.Host) + "; Pleiad keeps trying"
-	if (servicer{c.Cluster}).replaceRisk(n) != nil {
+	if servicer(c).replaceRisk(n) != nil {
 		return onHost
 	}
 	return onHost + "; to give up the node, run 'pleiad node replace " + n.Spec.Name + "'"
@@ -72,7 +72,7 @@ func (c assessor) crashAdvice(n *Node) string {
 		return read + "; if the data is damaged, run 'pleiad cluster recover " + spec.Name + " --backup " + model.NewestBackup + "'"
 	case pool != nil && len(pool.Settings) > 0:
 		return read + "; if a setting is the cause, change it with 'pleiad cluster pool update " + spec.Name + " " + pool.Name + " --set NAME=VALUE'"
-	case (servicer{c.Cluster}).replaceRisk(n) == nil:
+	case servicer(c).replaceRisk(n) == nil:
 		return read + "; unless a setting is the cause, run 'pleiad node replace " + n.Spec.Name + "'"
 	}
 	return read + ", and remove the cause"

@@ -52,7 +52,8 @@ func TestReplicasAgreeOnWhatIsStale(t *testing.T) {
 	}))
 	start := func(replica string) *Observer {
 		base := tasks.Base{Store: st, Clock: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler)}
-		return New(base, nodes.NewTracker(0), replica, func() ([]string, error) { return alive, nil })
+		describe := func(*model.Cluster) (model.ClusterKind, error) { return model.ClusterKind{}, nil }
+		return New(base, nodes.NewTracker(0), replica, func() ([]string, error) { return alive, nil }, describe)
 	}
 	owner, other := start("owner"), start("other")
 	pass := func() {
