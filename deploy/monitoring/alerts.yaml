@@ -85,6 +85,12 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: A CA of cluster {{ $labels.cluster }} expires within 90 days. Move its workloads to a new cluster.
+  - alert: ClusterDown
+    expr: max without (instance) (pleiad_cluster_health{status=~"DOWN|UNKNOWN"}) == 1
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: The health of cluster {{ $labels.cluster }} is {{ $labels.status }}. See `pleiad cluster check`.
   - alert: ClusterUnhealthy
     expr: max without (instance) (pleiad_cluster_condition{condition=~".+Ready|NodesReplaced|BackedUp|ChangesSaved|RestoreTested"}) == 0
     for: 15m

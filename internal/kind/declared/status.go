@@ -90,7 +90,7 @@ func (c reporter) noteEndpoint(d *kind.Decision) {
 	i := slices.IndexFunc(d.Conditions, func(cond model.Condition) bool { return cond.Type == lifecycle.ConditionControlPlane })
 	if cond := &d.Conditions[i]; cond.Status == "True" && c.Control.Sight.Has(seenNoEndpoint) {
 		cond.Status, cond.Reason, cond.Message = "False", "NotServing", "nothing answers at "+c.Endpoint
-		cond.Action = "read the console of " + c.Control.Leader.Spec.Name + " if it does not recover"
+		cond.Action = "if it does not recover, read 'pleiad node logs " + c.Control.Leader.Spec.Name + "'"
 	}
 }
 
