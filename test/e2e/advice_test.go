@@ -260,8 +260,7 @@ func advisePostgreSQL(t *testing.T, b *box) {
 	goThrough(t, b, "db", "postgresql", map[string]int{"server": 1, "replica": 0}, []mishap{
 		{"the pool keeps crashing", func(t *testing.T, d database) {
 			breakUnit(t, b, d.name, "db-server-0", "pgbouncer", "/usr/sbin/pgbouncer /etc/pgbouncer/missing.ini")
-			awaitCondition(t, b, d.name, 3*time.Minute, model.ConditionProgramsRunning, "False", "missing.ini")
-			follow(t, b, d.name, awaitAdvice(t, b, d.name, "pgbouncer keeps crashing on db-server-0"))
+			follow(t, b, d.name, awaitAdvice(t, b, d.name, `pgbouncer keeps crashing on db-server-0: .*missing.ini.*\nNext: .*node replace`))
 		}},
 	})
 }

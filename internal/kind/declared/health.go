@@ -131,8 +131,9 @@ func (s software) Symptoms(n *node) lifecycle.Symptoms {
 
 func (s software) Programs(n *node) (all []programs.Program) {
 	r := s.roleOf(n)
+	keepsData := r.hasLeader() && r.Disk == nil // a role with a data disk names its damage with a symptom
 	for _, service := range r.Services {
-		all = append(all, programs.Program{Name: strings.TrimSuffix(unitName(service.Unit), ".service"), KeepsData: r.hasLeader()})
+		all = append(all, programs.Program{Name: strings.TrimSuffix(unitName(service.Unit), ".service"), KeepsData: keepsData})
 	}
 	return append(all, programs.Program{Name: strings.TrimSuffix(addressUnit, ".service")})
 }

@@ -97,6 +97,16 @@ func TestStaticPods(t *testing.T) {
 	}
 }
 
+func TestLastWordsWithoutACause(t *testing.T) {
+	const journal = `case $* in
+*ID=5eb0*) echo "1.5 node systemd[1]: pool.service: Scheduled restart job, restart counter is at 1." ;;
+*UNIT=pool.service) printf 'starting\nno file pool.ini\ncannot start\n' ;;
+esac`
+	if got, want := watch(t, map[string]string{"journalctl": journal}), "[{pool 1 false no file pool.ini; cannot start}]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestLastWordsHaveNoTimes(t *testing.T) {
 	for line, want := range map[string]string{
 		`2027-01-05 10:00:00.123 UTC [77] FATAL:  lock file is empty`:                               "FATAL:  lock file is empty",

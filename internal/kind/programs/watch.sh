@@ -7,11 +7,14 @@ now=$(date +%s)
 # A run that is shorter than this many seconds may be part of a crash loop.
 short=150
 
-# last_words prints the line of a log that most likely says why its program has ended.
+# last_words prints the line of a log that most likely says why its program has ended, or else its end.
 last_words() {
   awk '/(^|[ ])(panic:|fatal error:|FATAL|PANIC|Error:)|"(fatal|panic)"|"command failed"|"Failed to start .* err=/ { cause = $0 }
-    NF { last = $0 }
-    END { print substr(cause ? cause : last, 1, 1000) }'
+    NF { before = last; last = $0 }
+    END {
+      if (before && length(before last) < 200) last = before "; " last
+      print substr(cause ? cause : last, 1, 1000)
+    }'
 }
 
 # outlasts AGE RUN succeeds if a program has run so much longer than last time that it has probably recovered.
