@@ -54,9 +54,14 @@ export default [
       await command("typed");
       await seeFocus(title(page, "typed"));
 
-      for (const key of ["Tab", "Enter", "Escape"]) await keyboard.press(key);
+      const count = page.getByRole("dialog").locator("input");
+      for (const key of ["Tab", "Enter"]) await keyboard.press(key);
+      await seeFocus(count);
+      await keyboard.press("Escape");
       await seeFocus(button(page, "Resize"));
-      for (const key of ["Enter", "ArrowUp", "Enter"]) await keyboard.press(key);
+      await keyboard.press("Enter");
+      await seeFocus(count);
+      for (const key of ["ArrowUp", "Enter"]) await keyboard.press(key);
       await seeCount(rows(card(page, "Nodes")), 4);
       await seeFocus(button(page, "Resize"));
 
