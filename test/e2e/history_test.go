@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,9 @@ func TestHistories(t *testing.T) {
 	if first == 0 {
 		first = rand.Uint64N(1_000_000)
 	}
+
+	// The first image enables the type, and its deletion would disable that for the seeds that are still running.
+	b.run(t, 10*time.Minute, "image", "create", filepath.Join(*kindImages, "postgresql.tar"), "-n", "first", "-i", "EAGER")
 
 	for seed := first; seed < first+uint64(*historySeeds); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
