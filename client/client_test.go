@@ -346,6 +346,8 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		},
 		func() error { _, err := c.Clusters.Alerts(ctx, id); return err },
 		func() error { _, err := c.Clusters.CreateLogin(ctx, id, types.ClusterLoginSpec{}); return err },
+		func() error { _, err := c.Clusters.Keys(ctx, id); return err },
+		func() error { _, err := c.Clusters.RotateKeys(ctx, id, types.KeyRotationSpec{}); return err },
 		func() error { _, err := c.Clusters.DeleteLogin(ctx, id, id); return err },
 		func() error { _, err := c.Backups.SetSchedule(ctx, id, types.BackupSchedule{}); return err },
 		func() error { _, err := c.Setup(ctx, types.SetupSpec{}); return err },

@@ -83,6 +83,16 @@ func (k Clusters) RunAction(ctx context.Context, id string, spec types.ClusterAc
 	return k.c.create(ctx, at("clusters", id, "actions"), spec)
 }
 
+// Keys lists the keys of a cluster that can be rotated.
+func (k Clusters) Keys(ctx context.Context, id string) (*types.ClusterKeys, error) {
+	return get[types.ClusterKeys](ctx, k.c, at("clusters", id, "keys"))
+}
+
+// RotateKeys begins or continues the rotation of a cluster's keys.
+func (k Clusters) RotateKeys(ctx context.Context, id string, spec types.KeyRotationSpec) (*types.Task, error) {
+	return k.c.create(ctx, at("clusters", id, "keys", "rotate"), spec)
+}
+
 // CreateLogin creates a login for an application. Only this answer has its password.
 func (k Clusters) CreateLogin(ctx context.Context, id string, spec types.ClusterLoginSpec) (*types.IssuedLogin, error) {
 	return post[types.IssuedLogin](ctx, k.c, at("clusters", id, "logins"), spec)

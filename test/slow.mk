@@ -161,6 +161,10 @@ test-ageing: ## repeat the periodic jobs of Kubernetes and of each folder in KIN
 test-partitions: ## cut a minority of the voters off from a cluster of each folder in KINDS
 	$(MAKE) --no-print-directory test-kinds RUN=TestPartitions
 
+.PHONY: test-keys
+test-keys: ## rotate all keys of Kubernetes and of each folder in KINDS while clients use them
+	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestKeys)'
+
 .PHONY: test-lost-quorum
 test-lost-quorum: ## recover Kubernetes and each folder in KINDS from a survivor and from a backup
 	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestLostQuorum)'

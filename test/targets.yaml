@@ -237,6 +237,25 @@ targets:
       - {name: kubernetes, minutes: 12, paths: +kubernetes test/e2e/reports_, with: {RUN: "TestReports/(kubernetes|first)"}}
       - {name: others, minutes: 15, paths: "+folder kinds/{nomad,swarm}/ test/e2e/reports_", with: {SKIP: "TestReports/(kubernetes|first)"}}
 
+  - target: test-keys
+    shows: all keys of each type rotate while a client works, old credentials are refused afterwards, and older backups still restore
+    protects: data
+    days: 30
+    waits: true
+    paths: +data internal/control/cluster/rotations/ test/e2e/keys_
+    parts:
+      - {name: kubernetes, minutes: 20, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/kubernetes}}
+      - {name: masters, minutes: 20, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/masters}}
+      - {name: etcd, minutes: 10, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/etcd}}
+      - name: databases
+        minutes: 15
+        paths: +folder kinds/{postgresql,valkey}/
+        with: {KINDS: kinds/postgresql kinds/valkey, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
+      - name: others
+        minutes: 20
+        paths: +folder kinds/{nomad,spark,swarm}/ examples/zookeeper/
+        with: {KINDS: kinds/nomad kinds/spark kinds/swarm examples/zookeeper, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
+
   - target: test-advice
     shows: after a crash loop, a damaged etcd, a lost quorum or a start that fails, the check has one finding, and its command mends the cluster
     protects: repair

@@ -99,8 +99,10 @@ type Cluster struct {
 	// BackupSchedule applies if the cluster's type and image support backups.
 	BackupSchedule BackupSchedule `json:"backupSchedule,omitzero"`
 	// Task that fills the volumes after the cluster's last restore, if that needed one.
-	VolumesTaskID string       `json:"volumesTaskId,omitempty"`
-	RestoreTests  RestoreTests `json:"restoreTests,omitzero"`
+	VolumesTaskID string `json:"volumesTaskId,omitempty"`
+	// Latest rotation of each key that has had one.
+	Keys         KeyStates    `json:"keys,omitempty"`
+	RestoreTests RestoreTests `json:"restoreTests,omitzero"`
 	// Whether anything is wrong, as the cluster's check sees it.
 	Health *Health `json:"health,omitempty"`
 	// What the cluster is doing, and what waits for its turn. The state does not tell all of them apart.

@@ -44,7 +44,7 @@ const (
 type HealthFinding struct {
 	// Values: problem, note.
 	Severity HealthSeverity `json:"severity"`
-	// One of task, condition, add-on, node, backup and undo.
+	// One of task, condition, add-on, node, backup, key and undo.
 	Kind string `json:"kind"`
 	// The task's operation, the condition's type, or the name of the add-on or node.
 	Subject string `json:"subject"`

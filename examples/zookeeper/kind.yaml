@@ -5,7 +5,10 @@ type: ZOOKEEPER
 title: ZooKeeper
 description: A coordination service.
 endpoint: {scheme: zk, port: 2181, check: scripts/zookeeper-ready.sh}
-secrets: {zookeeper: ca, zookeeperAdmin: password, zookeeperClient: password}
+secrets:
+  zookeeper: {type: ca, rotation: quiet, description: the CA of the members}
+  zookeeperAdmin: password
+  zookeeperClient: password
 
 roles:
   - name: zookeeper

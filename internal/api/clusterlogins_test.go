@@ -21,3 +21,11 @@ func (f fakeOperations) CreateLogin(_ context.Context, id string, s model.Cluste
 func (f fakeOperations) DeleteLogin(_ context.Context, id, name string) (*model.Task, error) {
 	return f.record("DeleteLogin " + id + " " + name)
 }
+
+func (fakeOperations) Keys(context.Context, string) (model.ClusterKeys, error) {
+	return model.ClusterKeys{Items: []model.ClusterKey{}}, nil
+}
+
+func (f fakeOperations) RotateKeys(_ context.Context, id string, spec model.KeyRotationSpec) (*model.Task, error) {
+	return f.record("RotateKeys " + id + " " + string(spec.Action))
+}

@@ -79,6 +79,7 @@ func clusterRoutes(s *server) {
 	change(s, n.op("resizeCluster", "POST /v1/clusters/{id}/resize", "Change the number of nodes of one role of a cluster"), n, s.Clusters.ResizeCluster)
 	change(s, n.op("changeClusterVersion", "POST /v1/clusters/{id}/change_version", "Replace the nodes of a cluster one by one with nodes of another image"), n, s.Clusters.ChangeClusterVersion)
 	checkUpgradeRoute(s)
+	clusterKeyRoutes(s)
 	resumeClusterRoute(s)
 	act(s, n.op("triggerMaintenance", "POST /v1/clusters/{id}/trigger_maintenance", "Check a cluster now and repair it if necessary"), n, s.Clusters.TriggerMaintenance)
 	deleteClusterRoute(s)

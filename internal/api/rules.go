@@ -272,6 +272,8 @@ var rules = map[string]rule{
 	"POST /v1/clusters/{id}/imports":          need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/import_files":     need(policy.Change, clusters),
 	"POST /v1/clusters/{id}/actions":          need(policy.Change, clusters),
+	"GET /v1/clusters/{id}/keys":              need(policy.View, clusters),
+	"POST /v1/clusters/{id}/keys/rotate":      need(policy.Grant, clusters), // it ends the access of others
 	"POST /v1/clusters/{id}/logins":           need(policy.Grant, clusters), // a login outlasts its creator's role
 	"DELETE /v1/clusters/{id}/logins/{login}": need(policy.Grant, clusters),
 

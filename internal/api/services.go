@@ -66,6 +66,7 @@ type Services struct {
 	Workloads       Workloads
 	Calls           Calls
 	Upgrades        Upgrades
+	ClusterKeys     ClusterKeys
 	SBOMs           SBOMs
 	VMs             VMs
 	Disks           Disks
@@ -134,6 +135,7 @@ func ServicesOf(c *control.Controller) Services {
 		Workloads:       c.Workloads,
 		Calls:           c.Calls,
 		Upgrades:        c.Upgrades,
+		ClusterKeys:     c.Rotations,
 		SBOMs:           c.Images,
 		VMs:             c.VMs,
 		Disks:           c.Disks,

@@ -307,7 +307,8 @@ func clusterCA(s *session) *cobra.Command {
 		_, err = io.WriteString(s.out.w, credential.CA)
 		return err
 	})
-	c.Long = "Print the certificate of a cluster's CA, which verifies the cluster's API and its ingress."
+	c.Long = "Print the certificate of a cluster's CA, which verifies the cluster's API and its ingress.\n" +
+		"During a rotation, it prints the old and the new one."
 	c.Example += " > ca.pem"
 	return c
 }

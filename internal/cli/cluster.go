@@ -99,7 +99,8 @@ func clusterCommand(s *session) *cobra.Command {
 	return clusters.command(s, clusterCreate(s), clusterDelete(s), clusterShow(s), clusterCheck(s), clusterVMs(s), clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s), clusterRecover(s),
 		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterEnv(s), clusterDockerEnv(s), clusterCertToFile(s), clusterBackupCommand(s),
 		clusterImport(s),
-		clusterRun(s), clusterHistory(s), clusterSupportBundle(s), clusterLogins(s), clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
+		clusterRun(s), clusterHistory(s), clusterSupportBundle(s), clusterLogins(s), clusterKeys(s),
+		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
 }
 
 // shownCluster is a cluster and its VMs in one document. An embedded types.Cluster would encode only itself.

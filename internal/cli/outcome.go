@@ -43,6 +43,7 @@ var outcomes = map[string]string{
 	"PAUSE_SYSTEM":                      "Paused %s",
 	"PROVISION_HOST":                    "Refreshed %s",
 	"ROLL_OUT_IMAGE":                    "Rolled out %s",
+	"ROTATE_KEYS":                       "Updated the keys of %s",
 	"ROTATE_SIGNING_KEY":                "Replaced the signing key of %s",
 	"RUN_CLUSTER_ACTION":                "Ran the action on %s",
 	"SET_AVAILABILITYZONE":              "Set the availability zone of %s",

@@ -50,6 +50,10 @@ func (c *Controller) CancelTask(ctx context.Context, id string) (*model.Task, er
 		s := *c.Actions
 		s.Writer = c.base.Canceling(s.Writer, id)
 		return s.Stop(ctx, t.Entity.ID)
+	case model.OpRotateKeys:
+		s := *c.Rotations
+		s.Writer = c.base.Canceling(s.Writer, id)
+		return s.Stop(ctx, t.Entity.ID)
 	case model.OpTestRestore:
 		s := *c.RestoreTests
 		s.Writer = c.base.Canceling(s.Writer, id)

@@ -35,6 +35,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/photon"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
 	"github.com/pleiad/pleiad/internal/control/cluster/restoretests"
+	"github.com/pleiad/pleiad/internal/control/cluster/rotations"
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
 	"github.com/pleiad/pleiad/internal/control/cluster/solo"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
@@ -166,6 +167,7 @@ type Controller struct {
 	Workloads  *workloads.Service
 	Logins     *logins.Service
 	Upgrades   *upgrades.Service
+	Rotations  *rotations.Service
 	Photon     *photon.Service
 	AddOns     *addons.Service
 	Monitoring *monitoring.Service
@@ -288,7 +290,7 @@ func New(cfg Config) *Controller {
 		observed.Track(&clusters.Reconciler{Core: core, Sessions: sessions, CertificateValidity: cfg.CertificateValidity}))
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions}, &endpoints.Router{Base: base, Sessions: sessions, Tracker: nodes.Tracker})
 	runner.Register(upgrades.Checker{Core: core}, upgrades.Follower{Core: core}, upgrades.Roller{Core: core})
-	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core})
+	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core}, rotations.Follower(core))
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core), servicing.RestartFollower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
 	tests := restoretests.Core{Base: base, Clusters: core}
@@ -347,6 +349,7 @@ func New(cfg Config) *Controller {
 		NodeAccess: access,
 		Workloads:  &workloads.Service{Core: core, Nodes: access},
 		Upgrades:   &upgrades.Service{Core: core, Writer: users},
+		Rotations:  &rotations.Service{Core: core, Writer: users},
 		Logins:     &logins.Service{Core: core, Writer: users},
 		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},

@@ -61,6 +61,7 @@ func Check(f Facts) Report {
 		} else {
 			all = slices.Concat(all, oncePerNode(conditions, nodes), others)
 		}
+		all = append(all, f.keys()...)
 	}
 	if i := slices.IndexFunc(f.Cluster.Conditions, lostQuorum); i >= 0 && Watched(f.Cluster) {
 		all = append([]Finding{f.findingOf(f.Cluster.Conditions[i])}, f.causes()...) // all others follow, and their advice would not work

@@ -132,7 +132,7 @@ type View struct {
 	Accounts model.Accounts
 	// AddOnInputs are the inputs of the cluster's add-ons, by name.
 	AddOnInputs map[string]AddOnInput
-	// Secrets are the issued secrets, by Request.Name.
+	// Secrets are the issued secrets, by Request.Name. Read those that can be rotated through Keyring.
 	Secrets map[string]Secret
 	// Passwords are those of the cluster's logins, by ClusterLogin.User, and that of ImportPassword.
 	Passwords map[string]string
@@ -256,7 +256,9 @@ type Decision struct {
 	// Conversion reports on the present stage of Cluster.Conversion, if the nodes work on it. An error means
 	// that the cluster works with its data as it was.
 	Conversion Progress
-	Ready      bool
+	// Rotation reports on Cluster.Rotation. It is zero if the decision cannot tell.
+	Rotation model.RotationProgress
+	Ready    bool
 	// Failed is the first reason why the cluster's task cannot continue without help.
 	Failed *model.Error
 }

@@ -124,6 +124,9 @@ type Cluster struct {
 
 	Conversion *RunningConversion `json:"runningConversion,omitempty" client:"-"`
 
+	Keys     KeyStates        `json:"keys,omitempty" doc:"Latest rotation of each key that has had one."`
+	Rotation *RunningRotation `json:"runningRotation,omitempty" client:"-"`
+
 	RestoreTests RestoreTests        `json:"restoreTests,omitzero"`
 	RestoreTest  *RunningRestoreTest `json:"runningRestoreTest,omitempty" client:"-"`
 

@@ -37,7 +37,7 @@ const (
 // HealthFinding is one thing that is wrong with a cluster, or worth knowing.
 type HealthFinding struct {
 	Severity HealthSeverity `json:"severity" enum:"problem,note"`
-	Kind     string         `json:"kind" doc:"One of task, condition, add-on, node, backup and undo."`
+	Kind     string         `json:"kind" doc:"One of task, condition, add-on, node, backup, key and undo."`
 	Subject  string         `json:"subject" doc:"The task's operation, the condition's type, or the name of the add-on or node."`
 	Message  string         `json:"message"`
 	Action   string         `json:"action"`

@@ -17,6 +17,7 @@ const (
 	Change     Class = "change"
 	Restart    Class = "restart"
 	Action     Class = "action"
+	Rotation   Class = "rotation"
 	Check      Class = "check"
 	Backup     Class = "backup"
 	Test       Class = "test"
@@ -44,27 +45,28 @@ const (
 
 // Columns are the classes that can begin during another operation. A creation cannot, and a cancellation is
 // about the running operation itself.
-var Columns = []Class{Resize, Upgrade, Change, Restart, Action, Check, Backup, Test, Restore, Resume, Deletion, Background}
+var Columns = []Class{Resize, Upgrade, Change, Restart, Action, Rotation, Check, Backup, Test, Restore, Resume, Deletion, Background}
 
 // conflicts has a row for each class that can be running, with a verdict for each of Columns.
 var conflicts = func() map[Class][]Verdict {
 	const no, end, wait, run = Refuse, Supersede, Wait, Run
 
 	return map[Class][]Verdict{
-		Creation:   {no, no, no, no, no, no, no, no, no, no, end, wait},
-		Resize:     {end, no, no, no, no, no, wait, no, end, no, end, wait},
-		Upgrade:    {no, end, no, no, no, no, wait, no, end, no, end, wait},
-		Change:     {no, no, no, no, no, no, wait, no, end, no, end, wait},
-		Restart:    {no, no, no, no, no, no, run, no, wait, wait, end, wait},
-		Action:     {no, no, no, no, no, no, run, no, end, end, end, wait},
-		Check:      {end, end, end, run, run, no, run, run, end, end, end, run},
-		Backup:     {wait, wait, wait, wait, run, run, no, run, wait, wait, wait, wait},
-		Test:       {end, end, end, end, end, run, run, no, end, end, end, run},
-		Restore:    {no, no, no, no, no, no, no, no, end, no, end, wait},
-		Resume:     {no, no, no, no, no, no, wait, no, end, no, end, wait},
-		Undo:       {end, end, no, no, no, no, wait, no, end, no, end, wait},
-		Deletion:   {no, no, no, no, no, no, no, no, no, no, no, no},
-		Background: {wait, wait, wait, wait, wait, run, wait, run, wait, wait, end, wait},
+		Creation:   {no, no, no, no, no, no, no, no, no, no, no, end, wait},
+		Resize:     {end, no, no, no, no, no, no, wait, no, end, no, end, wait},
+		Upgrade:    {no, end, no, no, no, no, no, wait, no, end, no, end, wait},
+		Change:     {no, no, no, no, no, no, no, wait, no, end, no, end, wait},
+		Restart:    {no, no, no, no, no, no, no, run, no, wait, wait, end, wait},
+		Action:     {no, no, no, no, no, no, no, run, no, end, end, end, wait},
+		Rotation:   {wait, wait, wait, wait, wait, no, run, wait, run, wait, wait, end, wait},
+		Check:      {end, end, end, run, run, run, no, run, run, end, end, end, run},
+		Backup:     {wait, wait, wait, wait, run, wait, run, no, run, wait, wait, wait, wait},
+		Test:       {end, end, end, end, end, run, run, run, no, end, end, end, run},
+		Restore:    {no, no, no, no, no, no, no, no, no, end, no, end, wait},
+		Resume:     {no, no, no, no, no, no, no, wait, no, end, no, end, wait},
+		Undo:       {end, end, no, no, no, no, no, wait, no, end, no, end, wait},
+		Deletion:   {no, no, no, no, no, no, no, no, no, no, no, no, no},
+		Background: {wait, wait, wait, wait, wait, wait, run, wait, run, wait, wait, end, wait},
 	}
 }()
 

@@ -44,6 +44,8 @@ var All = []Operation{
 		Cancel: "stop waiting for the node, which restarts anyway once it has begun to"},
 	{Name: model.OpRunAction, Title: "action", Class: Action, Route: "POST /v1/clusters/{id}/actions",
 		Cancel: "interrupt the action, and leave what it has done"},
+	{Name: model.OpRotateKeys, Title: "key rotation", Class: Rotation, Route: "POST /v1/clusters/{id}/keys/rotate",
+		Cancel: "restart no more nodes, and leave the keys at their stages"},
 	{Name: model.OpCheckUpgrade, Title: "upgrade check", Class: Check, Route: "POST /v1/clusters/{id}/check_upgrade"},
 	{Name: model.OpCreateBackup, Title: "backup", Class: Backup, Route: "POST /v1/clusters/{id}/backups",
 		Cancel: "discard the backup"},

@@ -19,6 +19,9 @@ func Running(cl *model.Cluster, task *model.Task) []model.ClusterOperation {
 	if r := cl.Restart; r != nil {
 		l.add(model.OpRestartNode, r.TaskID, "")
 	}
+	if r := cl.Rotation; r != nil {
+		l.add(model.OpRotateKeys, r.TaskID, "")
+	}
 	if c := cl.UpgradeCheck; c != nil {
 		l.add(model.OpCheckUpgrade, c.TaskID, "to "+c.Version)
 	}
@@ -94,6 +97,10 @@ func (l list) obstacle(cl *model.Cluster, o model.ClusterOperation) string {
 	backup := l.find(model.OpCreateBackup)
 	if backup != nil && cl.Disruptions.First(isHeld) != nil {
 		return backup.Title
+	}
+
+	if o.Operation == model.OpRotateKeys && l[0].Operation != o.Operation {
+		return l[0].Title
 	}
 
 	takeTurns := []string{model.OpRestartNode, model.OpRunAction, model.OpEvacuateNode, model.OpChangeClusterVersion}

@@ -36,7 +36,7 @@ func newSigningKey() (kind.Secret, error) {
 func IssueCredential(v kind.View, a kind.Access) (c model.ClusterCredential, err error) {
 	c = emptyCredential(v, a)
 	if a.SigningKey != "" {
-		key, err := ParseKey(v.Secrets[a.SigningKey].Key)
+		key, err := ParseKey(v.Keyring().Signer(a.SigningKey).Key)
 		if err != nil {
 			return c, err
 		}
@@ -67,7 +67,7 @@ func issueWithDerivedKey(v kind.View, a kind.Access, holder string) (c model.Clu
 	if holder == "" {
 		return c, errors.New("derive a key: the holder has no id")
 	}
-	scalar, err := hkdf.Key(sha256.New, v.Secrets[a.CA].Key, nil, "pleiad client key\x00"+holder, 32)
+	scalar, err := hkdf.Key(sha256.New, v.Keyring().Signer(a.CA).Key, nil, "pleiad client key\x00"+holder, 32)
 	if err != nil {
 		return c, err
 	}
@@ -82,12 +82,12 @@ func issueWithDerivedKey(v kind.View, a kind.Access, holder string) (c model.Clu
 // emptyCredential returns the parts of a credential that are not secret.
 func emptyCredential(v kind.View, a kind.Access) model.ClusterCredential {
 	expires := time.UnixMilli(v.Now).Add(a.Lifetime).Truncate(time.Second)
-	return model.ClusterCredential{Endpoint: v.Cluster.Endpoint, CA: string(v.Secrets[a.CA].Certificate), ExpiresTime: expires.UnixMilli()}
+	return model.ClusterCredential{Endpoint: v.Cluster.Endpoint, CA: string(v.Keyring().Bundle(a.CA)), ExpiresTime: expires.UnixMilli()}
 }
 
 // withCertificate adds a key and its client certificate to a credential.
 func withCertificate(c model.ClusterCredential, v kind.View, a kind.Access, key *ecdsa.PrivateKey) (model.ClusterCredential, error) {
-	signer := v.Secrets[cmp.Or(a.ClientCA, a.CA)]
+	signer := v.Keyring().Signer(cmp.Or(a.ClientCA, a.CA))
 	ca, err := LoadAuthority(Pair{signer.Certificate, signer.Key})
 	if err != nil {
 		return c, err

@@ -23,7 +23,10 @@ settings:
 
 # A cluster that is created from a backup has the same seed. Gossip keys and tokens are derived
 # from the seed and the cluster's id, so that those of its source do not work.
-secrets: {seed: password, login: signing-key}
+secrets:
+  ca: {type: ca, commonName: nomad, rotation: announced, description: the CA of the agents of Nomad and Consul}
+  login: {type: signing-key, rotation: quiet, description: signs the tokens with which people sign in}
+  seed: password
 
 defaults:
   files:
@@ -67,7 +70,7 @@ roles:
     check: scripts/server-check.sh
     missing: scripts/missing.sh
     putBack: scripts/put-back.sh
-    configure: {run: scripts/configure.sh, title: Set up the ACLs}
+    configure: {run: scripts/configure.sh, title: Set up the ACLs, stdin: '{{.Secret "login"}}'} # runs again with other keys
     complete: scripts/complete.sh
     survey: scripts/survey.sh
     review: scripts/review.sh

@@ -5,7 +5,12 @@ type: POSTGRESQL
 title: PostgreSQL
 description: A relational database with replicas and automatic failover.
 endpoint: {scheme: postgresql, port: 5432, readPort: 5433, check: scripts/is-primary.sh}
-secrets: {users: ca, replicator: password, rewinder: password}
+secrets:
+  ca: {type: ca, commonName: postgresql, rotation: announced, description: the CA of the nodes}
+  users: {type: ca, rotation: quiet, description: the CA of people's certificates}
+  # A role has one password, so standbys cannot open new connections for the moment in which it changes.
+  replicator: {type: password, rotation: quiet, description: the password of standbys}
+  rewinder: {type: password, rotation: quiet, description: the password of pg_rewind}
 versions: {upgrade: minor, downgrade: minor, programs: postgresql-*} # each major release has its own format of files; see convert
 backups: {format: tar.zst, changeLog: true, incremental: true}
 words: {server: the database}
@@ -112,6 +117,7 @@ defaults:
     /etc/patroni/users-ca.pem: {text: '{{.Secret "users"}}', owner: postgres}
     /etc/patroni/etcdctl.env: templates/etcdctl.env
     /etc/patroni/replicator: {text: '{{.Secret "replicator"}}'}
+    /etc/patroni/passwords.json: {text: '{"replicator": "{{.Secret "replicator"}}", "rewinder": "{{.Secret "rewinder"}}"}', owner: postgres}
     /etc/patroni/room-mb: {text: '{{div (mul 7 .Node.DiskMB) 10}}'} # up to which old files may stay; df can show the host's pool
     /etc/patroni/shared.json: templates/shared.json
     /etc/patroni/parameters.json: {text: "{{json .Parameters}}"}
@@ -167,6 +173,7 @@ roles:
       run: scripts/found.sh
       stdin: "ETCD_INITIAL_CLUSTER={{range .Nodes.server}}{{.Name}}=https://{{.Address}}:2380,{{end}}\n"
     join: {run: scripts/join.sh, timeout: 300}
+    rekey: scripts/rekey.sh
     review: scripts/review.sh
     missing: scripts/missing.sh
     putBack: scripts/put-back.sh

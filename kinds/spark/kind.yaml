@@ -6,12 +6,15 @@ endpoint:
   scheme: spark
   port: 7077
   check: ss -Hltn sport = :7077 | grep -q . # the master listens only on the endpoint
-secrets: {rpc: password}
+secrets:
+  # Spark accepts only one secret, so the owner chooses the moment of the change.
+  rpc: {type: password, rotation: announced, description: the shared secret; running applications end when it changes}
 
 defaults:
   files:
     /etc/spark/spark-defaults.conf: {template: templates/node.conf, owner: spark}
     /etc/spark/spark.env: templates/spark.env
+  rekey: case "$*" in rpc:used) systemctl restart "spark-$PLEIAD_ROLE.service" ;; esac
 
 # The web UIs on 8080 and 8081 have no password, so `ports` leaves them out.
 roles:

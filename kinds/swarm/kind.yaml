@@ -9,7 +9,7 @@ overlay: {range: 10.244.0.0/16, port: 4789}
 converged: true
 words: {cluster: the swarm, force: does not wait for tasks to finish}
 secrets:
-  ca: {type: ca, commonName: docker}
+  ca: {type: ca, commonName: docker, rotation: announced, description: the CA of Docker's API and of people's certificates}
 egress: {runtime: docker.service, ready: scripts/rejoined.sh}
 
 defaults:
@@ -67,6 +67,7 @@ roles:
     putBack: {run: scripts/merge.sh, title: Merge the entries of workers that joined again}
     review: scripts/review.sh
     workloads: scripts/workloads.sh
+    rekey: {run: scripts/rekey.sh, title: Restart the Docker Engine with its CAs, timeout: 300}
     revive: {run: scripts/revive.sh, timeout: 300}
     mayRestart: "! grep -qs ENCRYPTED /var/lib/docker/swarm/certificates/swarm-node.key" # with autolock, a restart locks the manager
     demote: {run: scripts/demote.sh, title: "Demote {{.Subject.Name}} to a worker", args: "{{.Subject.Name}}"}

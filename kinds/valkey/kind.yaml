@@ -4,7 +4,10 @@ title: Valkey
 description: A cache and key-value store that speaks the Redis protocol, with automatic failover.
 endpoint: {scheme: rediss, port: 6379, readPort: 6380, check: scripts/is-primary.sh, quorum: scripts/quorum.sh}
 backups: {format: rdb}
-secrets: {admin: password, observer: password}
+secrets:
+  ca: {type: ca, commonName: valkey, rotation: announced, description: the CA of the nodes and of people's certificates}
+  admin: {type: password, rotation: quiet, description: the password of replicas and sentinels}
+  observer: {type: password, rotation: quiet, description: the password of health checks and metrics}
 versions: {upgrade: major, downgrade: patch} # a release reads the files of all earlier ones
 words: {server: the database}
 
@@ -66,6 +69,7 @@ defaults:
   join: scripts/join.sh
   ready: {run: scripts/ready.sh, timeout: 3600} # a new node loads or copies all data
   reload: scripts/reload.sh
+  rekey: scripts/rekey.sh
   apply: scripts/apply.sh
   duty: scripts/duty.sh
   metrics: scripts/metrics.sh

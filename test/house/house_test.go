@@ -79,6 +79,7 @@ var rooms = [][]string{
 		"internal/control/cluster/conversions", "internal/control/cluster/nodefacts"},
 	{"internal/control/cluster/updates", "internal/control/cluster/actions", "internal/control/cluster/teardown"},
 	{"internal/control/cluster/clusters"},
+	{"internal/control/cluster/rotations"},
 	{"internal/control/cluster/monitoring", "internal/control/cluster/imports", "internal/control/cluster/logins",
 		"internal/control/cluster/upgrades", "internal/control/cluster/servicing"},
 	{"internal/control/cluster/nodeaccess", "internal/control/cluster/solo", "internal/control/cluster/workloads", "internal/control/cluster/mounts"},

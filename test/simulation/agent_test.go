@@ -41,6 +41,7 @@ type node struct {
 	// successor is the node that was created to replace this one.
 	successor *node
 	program
+	keys keys
 
 	plan     *plan.Plan
 	hashes   []string
@@ -64,6 +65,7 @@ func (w *world) followVMs() {
 	for _, n := range w.nodes {
 		if boot := w.fleet.Boot(n.vm.Host, n.vm.Instance()); boot != n.boot {
 			n.boot, n.starting, n.booting = boot, true, bootMoves
+			n.keys.loaded = n.keys.written
 			w.events++
 		}
 	}
@@ -198,6 +200,7 @@ func (n *node) attempt(s plan.Step, hash string, r plan.StepResult) plan.StepRes
 	err := n.run(s)
 	switch {
 	case err == nil:
+		n.noteKeys(s)
 		r.State, r.Ended, r.Error, r.Output = plan.StepDone, now, "", n.output(s)
 	case errors.Is(err, errHeld):
 	case errors.Is(err, errBlocked) && now-r.Started < timeoutOf(s).Milliseconds():

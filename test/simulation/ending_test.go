@@ -93,6 +93,7 @@ func checkOutcomes(w *world) {
 		return
 	}
 
+	checkDropped(w)
 	if size, ok := lastCompleted(w, "pleiad cluster resize db --control-plane"); ok && size != strconv.Itoa(cl.ControlPlane.Count) {
 		fail(ruleOutcome, "got %d control plane nodes, want %s", cl.ControlPlane.Count, size)
 	}

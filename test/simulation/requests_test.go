@@ -32,6 +32,8 @@ var requests = []request{
 	{model.OpReplaceNode, "node replace", chooseNode, replaceNode},
 	{model.OpRestartNode, "node restart", chooseRestart, restartNode},
 	{model.OpRunAction, "cluster run db", chooseAction, runAction},
+	{model.OpRotateKeys, "cluster key rotate db", nil, rotateKeys(model.KeyActionRotate)},
+	{model.OpRotateKeys, "cluster key drop db", nil, rotateKeys(model.KeyActionDrop)},
 	{model.OpCreateBackup, "cluster backup create db", nil, backUp},
 	{model.OpTestRestore, "cluster backup test db", nil, testRestore},
 	{model.OpRestore, "cluster backup restore newest", nil, restore},

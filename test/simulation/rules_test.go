@@ -21,6 +21,7 @@ const (
 	ruleProgress  = "progress"
 	ruleOutcome   = "outcome"
 	ruleLoss      = "loss"
+	ruleKeys      = "keys"
 	ruleAudit     = "audit"
 	rulePanic     = "panic"
 )
@@ -93,6 +94,7 @@ func checkMove(w *world, before quorum) {
 
 	checkReasons(w)
 	checkFormat(w)
+	checkKeys(w)
 
 	after := w.quorum()
 	founding := after.voters > before.voters

@@ -25,7 +25,7 @@ func effectOf(s plan.Step) effect {
 		return found
 	case "join", "etcd", "joined":
 		return join
-	case "serve", "api", "dns", "recover", "confirm-settings", "restored", "copy-data":
+	case "serve", "api", "dns", "recover", "confirm-settings", "restored", "copy-data", "rekeyed":
 		return awaitService
 	case "configure", "tokens", "nodes", "reach", "ready":
 		return awaitPrimary
@@ -39,6 +39,8 @@ func effectOf(s plan.Step) effect {
 		return leave
 	case "settings":
 		return applySettings
+	case "rekey":
+		return rekey
 	case "remedy":
 		return remedy
 	case "action":

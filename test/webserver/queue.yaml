@@ -4,6 +4,7 @@ title: Message queue
 description: Brokers that keep <messages> on their data disks.
 endpoint: {scheme: amqps, port: 5671}
 backups: {format: json, changeLog: true}
+secrets: {ca: {type: ca, rotation: announced, description: the CA of the <brokers>}}
 
 settings:
   - {name: durable, type: boolean, default: "true", description: Writes each message to disk}

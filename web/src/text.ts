@@ -149,6 +149,7 @@ export const t = {
     disks: "Disks",
     history: "History",
     logins: "Logins",
+    keys: "Keys",
     logs: "Logs",
     pools: "Node pools",
     recent: "Recent",

@@ -116,7 +116,7 @@ func (l *linter) role(r *role) {
 	}
 }
 
-var secretUse = regexp.MustCompile(`\.Secret "([^"]+)"`)
+var secretUse = regexp.MustCompile(`\.Secrets? "([^"]+)"`)
 
 func (l *linter) revealsSecret(source string) bool {
 	return slices.ContainsFunc(secretUse.FindAllStringSubmatch(l.kind.textOf(source), -1), func(found []string) bool {

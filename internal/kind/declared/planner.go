@@ -38,6 +38,7 @@ func (c *cluster) setPlans(d *kind.Decision) []model.Condition {
 	}
 	conditions := p.rollOutEgress()
 	p.protect()
+	p.rekey(d)
 	appendAction(c)
 	appendRehearsal(c)
 	p.resetDamaged()

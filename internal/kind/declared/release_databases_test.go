@@ -44,6 +44,7 @@ var databases = []database{
 		"save":   "a running backup keeps its step, and later ones write a mark only once a user has asked for tests",
 		"files":  "writers may run more commands, and only a later change of the settings reads the parameters",
 		"reload": "it loads the users again, as for each login",
+		"once":   "a node keeps the files that it has written once",
 		"unpack": "it leaves the running server alone",
 		"load":   "only its timeout differs, and the script is safe to repeat",
 		"revive": "only its timeout differs, and the script is safe to repeat",

@@ -34,7 +34,7 @@ func (r restorer) PlanBackup(v kind.View) (string, kind.Origin, error) {
 	}
 	origin := kind.Origin{Secrets: map[string]kind.Secret{}}
 	for name := range r.kind.spec.Secrets {
-		if s := v.Secrets[name]; s.Token != "" {
+		if s := v.Secret(name); s.Token != "" {
 			origin.Secrets[name] = s
 		}
 	}

@@ -29,7 +29,7 @@ type scope struct {
 	kind *Kind
 	// logs are the units whose journals explain a failure on Node.
 	logs    []string
-	secrets map[string]kind.Secret
+	secrets kind.Keyring
 	logins  []loginFacts
 	// backup is set only for the scripts that write or read one.
 	backup backupFacts
@@ -86,18 +86,38 @@ func (l nodesFacts) each(text func(nodeFacts) string) []string {
 	return out
 }
 
-// Secret returns one of the cluster's secrets. Of a CA or a signing key, it returns the public part.
+// Secret returns one of the cluster's secrets. Of a CA or a signing key, it returns the public parts of all
+// generations that the node should accept.
 func (s scope) Secret(name string) (string, error) {
+	all, err := s.Secrets(name)
+	switch t := s.kind.spec.Secrets[name].Type; {
+	case err != nil:
+		return "", err
+	case t == secretCA || t == secretSigningKey:
+		return strings.Join(all, ""), nil
+	}
+	return all[0], nil
+}
+
+// Secrets returns the generations of a secret that the node should accept, beginning with the one in use.
+func (s scope) Secrets(name string) (all []string, _ error) {
 	declared, exists := s.kind.spec.Secrets[name]
 	switch {
 	case !exists:
-		return "", fmt.Errorf("kind.yaml has no secret %q, only %s", name, strings.Join(slices.Sorted(maps.Keys(s.kind.spec.Secrets)), ", "))
+		return nil, fmt.Errorf("kind.yaml has no secret %q, only %s", name, strings.Join(slices.Sorted(maps.Keys(s.kind.spec.Secrets)), ", "))
 	case s.revealed == nil:
-		return "", errSecretHere
+		return nil, errSecretHere
 	}
-	value, private := declared.value(s.secrets[name])
-	*s.revealed = *s.revealed || private
-	return value, nil
+
+	trusted := s.secrets.Trusted(name)
+	if len(trusted) == 0 { // a check of the template has none
+		trusted = []kind.Secret{{}}
+	}
+	for _, issued := range trusted {
+		value, private := declared.value(issued)
+		all, *s.revealed = append(all, value), *s.revealed || private
+	}
+	return all, nil
 }
 
 // Logins returns the logins of applications, with their passwords.
@@ -112,7 +132,7 @@ func (s scope) Logins() ([]loginFacts, error) {
 // newScope returns the scope of a cluster, without its nodes.
 func (k *Kind) newScope(v *kind.View, failure *error) scope {
 	c, endpoint := v.Cluster, v.Addresses[kind.EndpointAddress]
-	s := scope{kind: k, secrets: v.Secrets, failure: failure, Cluster: clusterFacts{
+	s := scope{kind: k, secrets: v.Keyring(), failure: failure, Cluster: clusterFacts{
 		Name: c.InternalName(), ID: c.ID, Endpoint: endpoint.String(), URL: k.spec.Endpoint.url(endpoint), PodCIDR: c.PodCIDR,
 		Mirrors: egress.DockerMirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain, ReadURL: k.spec.Endpoint.readURL(endpoint),
 		SearchDomains: v.Egress.SearchDomains,

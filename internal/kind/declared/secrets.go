@@ -85,7 +85,7 @@ func (c *cluster) requests() []kind.Request {
 			}})
 		}
 	}
-	return all
+	return c.View.Keyring().Requests(all, keyOf)
 }
 
 // certificateName returns the name of one of a node's certificates. It contains the address, so
@@ -100,9 +100,9 @@ func certificateName(n *node, index int) string {
 
 func (c *cluster) certificateFiles(n *node) (files []plan.File) {
 	for i, spec := range c.roleOf(n).Certificates {
-		own, issuer := c.View.Secrets[certificateName(n, i)], c.View.Secrets[cmp.Or(spec.Issuer, secretCA)]
+		own, issuers := c.View.Secret(certificateName(n, i)), c.View.Keyring().Bundle(cmp.Or(spec.Issuer, secretCA))
 		files = append(files,
-			plan.File{Path: spec.Dir + "/" + caFile, Mode: "0644", Owner: spec.Owner, Content: issuer.Certificate},
+			plan.File{Path: spec.Dir + "/" + caFile, Mode: "0644", Owner: spec.Owner, Content: issuers},
 			plan.File{Path: spec.Dir + "/" + certificateFile, Mode: "0644", Owner: spec.Owner, Content: own.Certificate},
 			plan.File{Path: spec.Dir + "/" + keyFile, Mode: "0600", Owner: spec.Owner, Content: own.Key})
 	}

@@ -45,6 +45,9 @@ type endpointSpec struct {
 type secretSpec struct {
 	Type       string `yaml:"type" input:"keyword password|uuid|key|signing-key|ca" short:"true"`
 	CommonName string `yaml:"commonName" input:"text ..255"`
+	// Rotation is empty unless the kind's files and scripts can work with two generations of the secret.
+	Rotation    string `yaml:"rotation" input:"keyword quiet|announced"`
+	Description string `yaml:"description" input:"text ..255"`
 }
 
 type egressSpec struct {
@@ -135,6 +138,7 @@ type hooks struct {
 	Ready      *script `yaml:"ready"`
 	Reload     *script `yaml:"reload"`
 	Restart    *script `yaml:"restart"`
+	Rekey      *script `yaml:"rekey"`
 	Apply      *script `yaml:"apply"`
 	Check      *script `yaml:"check"`
 	Duty       *script `yaml:"duty"`

@@ -62,7 +62,7 @@ func stored(t *testing.T, apiVersion, kind string, object interface{ Marshal() (
 }
 
 func TestANamespaceIsExtractedAsACopy(t *testing.T) {
-	e := &Extract{From: "shop", To: "trial", Copy: true, SecretsKey: [32]byte{1}}
+	e := &Extract{From: "shop", To: "trial", Copy: true, SecretsKeys: [][32]byte{{2}, {1}}}
 	meta := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Name: name, Namespace: "shop", UID: "old"}
 	}
@@ -79,7 +79,7 @@ func TestANamespaceIsExtractedAsACopy(t *testing.T) {
 
 	values := map[string][]byte{
 		"namespaces/shop":          stored(t, "v1", "Namespace", &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop"}}),
-		"secrets/shop/pin":         secretbox.Seal(append([]byte(encryptedPrefix), nonce[:]...), secret, &nonce, &e.SecretsKey),
+		"secrets/shop/pin":         secretbox.Seal(append([]byte(encryptedPrefix), nonce[:]...), secret, &nonce, &e.SecretsKeys[1]),
 		"secrets/shop/foreign":     []byte(encryptedPrefix + strings.Repeat("x", 60)),
 		"secrets/other/pin":        secret,
 		"services/specs/shop/web":  stored(t, "v1", "Service", &corev1.Service{ObjectMeta: meta("web"), Spec: service}),

@@ -17,8 +17,8 @@ type Extract struct {
 	// From is the namespace in the backup, and To the one that gets its objects.
 	From, To string
 	// Copy is set if the original may still hold its node ports.
-	Copy       bool
-	SecretsKey [32]byte
+	Copy        bool
+	SecretsKeys [][32]byte
 
 	// Skipped says which objects cannot be restored, and why.
 	Skipped []string
@@ -44,7 +44,7 @@ func (e *Extract) Add(key string, value []byte) error {
 			WithAction("restore the backup into a new cluster, and copy them from there")
 	}
 
-	o, err := decode(value, &e.SecretsKey)
+	o, err := decode(value, e.SecretsKeys)
 	switch {
 	case err != nil:
 		e.Skipped = append(e.Skipped, fmt.Sprintf("%s (%v)", model.Clip(key), err))

@@ -65,16 +65,23 @@ var messages = map[string]func() message{
 // derived are the kinds that controllers create again.
 var derived = []string{"ControllerRevision", "CSIStorageCapacity", "Endpoints", "EndpointSlice", "Event", "Lease", "VolumeSnapshot"}
 
-// decode returns the object in a value of etcd. It is nil for a derived one. secretsKey decrypts Secrets.
-func decode(value []byte, secretsKey *[32]byte) (o Object, _ error) {
-	if sealed, encrypted := bytes.CutPrefix(value, []byte(encryptedPrefix)); encrypted {
-		const nonceSize = 24
-		opened := len(sealed) > nonceSize
-		if opened {
-			value, opened = secretbox.Open(nil, sealed[nonceSize:], (*[nonceSize]byte)(sealed), secretsKey)
+// decrypt tries each key, because the values of a cluster do not name theirs.
+func decrypt(sealed []byte, keys [][32]byte) ([]byte, error) {
+	const nonceSize = 24
+	for i := 0; i < len(keys) && len(sealed) > nonceSize; i++ {
+		if value, opened := secretbox.Open(nil, sealed[nonceSize:], (*[nonceSize]byte)(sealed), &keys[i]); opened {
+			return value, nil
 		}
-		if !opened {
-			return nil, errors.New("it cannot be decrypted")
+	}
+	return nil, errors.New("it cannot be decrypted")
+}
+
+// decode returns the object in a value of etcd. It is nil for a derived one. secretsKeys decrypt Secrets.
+func decode(value []byte, secretsKeys [][32]byte) (o Object, _ error) {
+	if sealed, encrypted := bytes.CutPrefix(value, []byte(encryptedPrefix)); encrypted {
+		var err error
+		if value, err = decrypt(sealed, secretsKeys); err != nil {
+			return nil, err
 		}
 	}
 

@@ -74,9 +74,9 @@ func authenticationFiles(v *kind.View) []plan.File {
 	issuer := issuerOf(v.Cluster)
 	return []plan.File{
 		{Path: "/etc/systemd/system/" + keyServerUnit, Mode: "0644", Content: []byte(keyServerService)},
-		{Path: pkiDir + "/key-server.crt", Mode: "0644", Content: v.Secrets[secretKeyServer].Certificate},
-		{Path: pkiDir + "/key-server.key", Mode: "0600", Content: v.Secrets[secretKeyServer].Key},
-		{Path: keyServerRoot + "/keys.json", Mode: "0644", Content: v.Secrets[secretUserTokens].PublicKey},
+		{Path: pkiDir + "/key-server.crt", Mode: "0644", Content: v.Secret(secretKeyServer).Certificate},
+		{Path: pkiDir + "/key-server.key", Mode: "0600", Content: v.Secret(secretKeyServer).Key},
+		{Path: keyServerRoot + "/keys.json", Mode: "0644", Content: userTokenKeys(v)},
 		{Path: keyServerRoot + "/discovery.json", Mode: "0644", Content: mustJSON(object{"issuer": issuer, "jwks_uri": keyServerURL + "/keys.json"})},
 		{Path: authenticationFile, Mode: "0644", Content: mustJSON(object{
 			"apiVersion": apiServerConfigVersion,
@@ -85,7 +85,7 @@ func authenticationFiles(v *kind.View) []plan.File {
 				"issuer": object{
 					"url":                  issuer,
 					"discoveryURL":         keyServerURL + "/discovery.json",
-					"certificateAuthority": string(v.Secrets[secretCA].Certificate),
+					"certificateAuthority": string(v.Keyring().Bundle(secretCA)),
 					"audiences":            []string{v.Cluster.ID},
 				},
 				"claimMappings": object{

@@ -32,8 +32,8 @@ type installer struct {
 	cluster *lifecycle.Cluster
 }
 
-// secrets returns the requests for the tokens and certificates of the add-ons.
-func (in installer) secrets() (requests []kind.Request) {
+// secrets returns the requests for the tokens and certificates of the add-ons. The kubelets of renewing get new ones.
+func (in installer) secrets(renewing nodeList) (requests []kind.Request) {
 	for _, a := range in.view.Cluster.AddOns {
 		offered := in.view.Image.AddOn(a.Name)
 		if a.Removing || offered == nil {
@@ -49,8 +49,10 @@ func (in installer) secrets() (requests []kind.Request) {
 	// A cluster's secrets are one record, so a kubelet's certificate stays there only until it is in
 	// the node's plan, and a large cluster gets them in batches.
 	const batch = 100
-	waiting := slices.DeleteFunc(in.verifiedKubelets(), func(n *node) bool { return n.ToldTo(stepKubeletServer) })
-	for _, n := range waiting[:min(batch, len(waiting))] {
+	verified := in.verifiedKubelets()
+	waiting := verified.Where(func(n *node) bool { return !n.ToldTo(stepKubeletServer) && !slices.Contains(renewing, n) })
+	renewed := verified.Where(func(n *node) bool { return slices.Contains(renewing, n) })
+	for _, n := range slices.Concat(waiting[:min(batch, len(waiting))], renewed) {
 		requests = append(requests, kubeletServerCertificate(n))
 	}
 	return requests
@@ -86,7 +88,7 @@ func kubeletServerCertificate(n *node) kind.Request {
 // kubeletServerStep replaces the kubelet's self-signed certificate, which needs no restart. It
 // returns nil until the certificate has been issued.
 func (in installer) kubeletServerStep(n *node) *plan.Step {
-	s, issued := in.view.Secrets[kubeletServerCertificate(n).Name]
+	s, issued := in.view.Keyring().Lookup(kubeletServerCertificate(n).Name)
 	if !issued {
 		return n.Told(stepKubeletServer)
 	}
@@ -182,11 +184,11 @@ func (in installer) request(a model.ClusterAddOn) addon.Request {
 }
 
 func (in installer) facts(a model.ClusterAddOn, offered *model.AddOn) *addon.Facts {
-	c, secrets := in.view.Cluster, in.view.Secrets
+	c, secrets := in.view.Cluster, in.view.Keyring()
 	f := &addon.Facts{
 		Cluster: addon.Cluster{
 			ID: c.ID, Name: c.Name, ProjectID: c.ProjectID, PodCIDR: c.PodCIDR, ServiceCIDR: c.ServiceCIDR, Domain: clusterDomain,
-			CA: string(secrets[secretCA].Certificate), Nodes: generalWorkers(c), Converged: c.Converged,
+			CA: string(secrets.Bundle(secretCA)), Nodes: generalWorkers(c), Converged: c.Converged,
 		},
 		Addresses: a.Addresses, Input: in.view.AddOnInputs[a.Name].Data, Certificates: map[string]addon.Certificate{},
 	}
@@ -200,10 +202,10 @@ func (in installer) facts(a model.ClusterAddOn, offered *model.AddOn) *addon.Fac
 		}
 	}
 	if offered.Token {
-		f.Token = addon.Token{ClusterID: c.ID, AddOn: a.Name, Secret: secrets[addon.TokenSecret(a.Name)].Token}.Encode()
+		f.Token = addon.Token{ClusterID: c.ID, AddOn: a.Name, Secret: secrets.InUse(addon.TokenSecret(a.Name)).Token}.Encode()
 	}
 	for _, cert := range offered.Certificates {
-		s := secrets[in.certificate(a, cert).Name]
+		s := secrets.InUse(in.certificate(a, cert).Name)
 		f.Certificates[cert.Name] = addon.Certificate{Certificate: string(s.Certificate), Key: string(s.Key)}
 	}
 	return f

@@ -50,7 +50,7 @@ func (k Kind) PlanBackup(v kind.View) (string, kind.Origin, error) {
 	if err != nil {
 		return "", kind.Origin{}, err
 	}
-	origin := kind.Origin{Volumes: map[string][]string{}, Secrets: map[string]kind.Secret{secretEncryption: v.Secrets[secretEncryption]}}
+	origin := kind.Origin{Volumes: map[string][]string{}, Secrets: originSecrets(v)}
 	for _, n := range registeredWorkers(c) {
 		origin.Nodes = append(origin.Nodes, n.Node.VM.ID)
 		if ids := volumesOf(n.Node.VM); ids != nil {

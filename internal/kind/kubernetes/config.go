@@ -99,6 +99,7 @@ type clusterConfiguration struct {
 type component struct {
 	ExtraArgs    []argument `json:"extraArgs,omitempty"`
 	ExtraVolumes []volume   `json:"extraVolumes,omitempty"`
+	ExtraEnvs    []argument `json:"extraEnvs,omitempty"`
 }
 
 type volume struct {
@@ -270,6 +271,7 @@ func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint 
 	} else {
 		cluster.Etcd.Local = &localEtcd{DataDir: "/var/lib/etcd", ImageRepository: img.EtcdRepository, ImageTag: img.EtcdTag}
 	}
+	cluster.addKeys(c.Keys)
 	settings.tune(&cluster.APIServer, kubesettings.APIServerFlags)
 	settings.tune(&cluster.ControllerManager, kubesettings.ControllerManagerFlags)
 	settings.tune(&cluster.Scheduler, kubesettings.SchedulerFlags)

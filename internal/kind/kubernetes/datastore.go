@@ -34,14 +34,14 @@ func newDatastore(c *lifecycle.Cluster) *datastore {
 	return d
 }
 
-// credentials returns etcd's CA and the cluster's client certificate. They are empty until
+// credentials returns etcd's CAs and the cluster's client certificate. They are empty until
 // the cluster that owns the etcd nodes has issued them.
-func (d *datastore) credentials() (ca, client kind.Secret) {
+func (d *datastore) credentials() (ca []byte, client kind.Secret) {
 	if d.etcd == nil {
-		return kind.Secret{}, kind.Secret{}
+		return nil, kind.Secret{}
 	}
-	secrets := d.etcd.View.Secrets
-	return secrets[secretEtcdCA], secrets[etcdUserSecret(d.cluster.ID)]
+	secrets := d.etcd.View.Keyring()
+	return secrets.Bundle(secretEtcdCA), secrets.InUse(etcdUserSecret(d.cluster.ID))
 }
 
 // waitsForCredentials reports whether the cluster needs a client certificate that does not exist.

@@ -2,6 +2,7 @@ package kubernetes
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/firewall"
@@ -22,12 +23,16 @@ func (Kind) Decide(v kind.View) kind.Decision {
 	if d, waits := lifecycle.Revive(s.Cluster, reviveStep); waits {
 		return d
 	}
-	requests := append(secretRequests(s.Cluster, s.endpoint), s.addOns.secrets()...)
+	keys := rekeyer{s}
+	renewing := keys.renewing(keys.kubeletRound())
+	requests := slices.Concat(secretRequests(s.Cluster, s.endpoint, renewing), s.addOns.secrets(renewing), s.earlierRequests())
+	requests = v.Keyring().Requests(requests, keyOf)
 	system := newSystem(s.Cluster, img)
 	var egress []model.Condition
 	d := s.Cluster.Decide(requests, func(d *kind.Decision) {
 		if !s.store.waitsForCredentials() {
 			egress, d.AddOns = s.setPlans(img, system)
+			keys.extendPlans(d)
 			lifecycle.CheckWorkloads(s.Cluster, d, append([]string{"env", asAdmin}, shell(workloadsScript)...))
 		}
 	})

@@ -55,7 +55,7 @@ func cutEssentials(s lifecycle.Sight) (lost []string, rest lifecycle.Sight) {
 // essentialsSteps put back what is lost. The credentials give the leader nothing new, because it has the CA's key.
 func essentialsSteps(v *kind.View, leader *node, lost []string) []plan.Step {
 	return leader.PutBack(lost, func() plan.Step {
-		config := clientConfig(v.Cluster, endpointURL(leader.Address()), v.Secrets[secretCA], "kubernetes-super-admin", v.Secrets[secretSuperAdmin])
+		config := clientConfig(v.Cluster, endpointURL(leader.Address()), v.Keyring().Bundle(secretCA), "kubernetes-super-admin", v.Secret(secretSuperAdmin))
 		return plan.Step{Title: "Put back what was deleted", Command: &plan.Command{
 			Argv:  shell(putBackEssentialsScript, initConfigFile, endpointURL(v.Addresses[kind.EndpointAddress])),
 			Env:   []string{withCopiedRoles, "BINDINGS=" + essentialBindings},

@@ -189,11 +189,11 @@ func (p etcdPlanner) keeperSteps(leaving nodeList) []plan.Step {
 
 // files returns the files of an etcd node.
 func (p etcdPlanner) files(n *node) []plan.File {
-	secret := func(name string) kind.Secret { return p.View.Secrets[name] }
+	secret, bundle := p.View.Secret, p.View.Keyring().Bundle
 	files := []plan.File{
 		{Path: "/etc/systemd/system/etcd.service", Mode: "0644", Content: []byte(etcdUnit)},
-		{Path: etcdDir + "/ca.crt", Mode: "0644", Content: secret(secretEtcdCA).Certificate},
-		{Path: etcdDir + "/peer-ca.crt", Mode: "0644", Content: secret(secretEtcdPeerCA).Certificate},
+		{Path: etcdDir + "/ca.crt", Mode: "0644", Content: bundle(secretEtcdCA)},
+		{Path: etcdDir + "/peer-ca.crt", Mode: "0644", Content: bundle(secretEtcdPeerCA)},
 	}
 	for _, pair := range []struct {
 		name   string

@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"crypto/sha256"
 	_ "embed"
 	"slices"
 
@@ -59,14 +58,14 @@ func hardenedAPIServer() component {
 	}
 }
 
-// SecretsKey returns the key with which a cluster encrypts its Secrets in etcd.
-func SecretsKey(secrets map[string]kind.Secret) [32]byte {
-	return sha256.Sum256([]byte(secrets[secretEncryption].Token))
-}
-
 func hardeningFiles(v *kind.View) []plan.File {
-	key := SecretsKey(v.Secrets)
-	providers := []object{{"secretbox": object{"keys": []object{{"name": "pleiad", "secret": key[:]}}}}, {"identity": object{}}}
+	// All keys have one name, and the API server tries each. So a value does not depend on the generation that its key has in a cluster.
+	var keys []object
+	for _, key := range deriveKeys(secretsKeys(v.Keyring())) {
+		keys = append(keys, object{"name": "pleiad", "secret": key[:]})
+	}
+
+	providers := []object{{"secretbox": object{"keys": keys}}, {"identity": object{}}}
 	if !hardened(v) {
 		// The first provider writes, and older API servers can read only plain text.
 		slices.Reverse(providers)

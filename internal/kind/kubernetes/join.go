@@ -44,14 +44,17 @@ func kubeletSecret(n *node) kind.Request {
 // kubeconfig, the kubelet would be anonymous until the cluster has signed another certificate, and
 // would wait seconds before it repeats the requests that were refused.
 func kubeletCredentials(v *kind.View, n *node, server netip.Addr) []plan.File {
-	request := kubeletSecret(n)
-	first := v.Secrets[request.Name]
-	config := newKubeconfig(v.Cluster, endpointURL(server), v.Secrets[secretCA], request.Certificate.CommonName,
-		kubeconfigAuth{Certificate: kubeletCert, Key: kubeletCert})
+	first := v.Secret(kubeletSecret(n).Name)
 	return []plan.File{
-		{Path: kubeletConf, Mode: "0600", Content: config.json()},
+		kubeletKubeconfig(v, n, server),
 		{Path: kubeletFirstCert, Mode: "0600", Content: slices.Concat(first.Certificate, first.Key)},
 	}
+}
+
+func kubeletKubeconfig(v *kind.View, n *node, server netip.Addr) plan.File {
+	config := newKubeconfig(v.Cluster, endpointURL(server), v.Keyring().Bundle(secretCA), kubeletSecret(n).Certificate.CommonName,
+		kubeconfigAuth{Certificate: kubeletCert, Key: kubeletCert})
+	return plan.File{Path: kubeletConf, Mode: "0600", Content: config.json()}
 }
 
 // linkCertificateStep creates the symbolic link that the kubelet replaces when it renews its certificate.

@@ -49,11 +49,11 @@ type kubeconfigContext struct {
 
 // newKubeconfig returns a kubeconfig with one cluster, one user and one context, named as
 // by kubeadm.
-func newKubeconfig(c *model.Cluster, server string, ca kind.Secret, user string, auth kubeconfigAuth) kubeconfig {
+func newKubeconfig(c *model.Cluster, server string, ca []byte, user string, auth kubeconfigAuth) kubeconfig {
 	context := user + "@" + c.InternalName()
 	cluster := kubeconfigCluster{Name: c.InternalName()}
 	cluster.Cluster.Server = server
-	cluster.Cluster.CAData = ca.Certificate
+	cluster.Cluster.CAData = ca
 	ctx := kubeconfigContext{Name: context}
 	ctx.Context.Cluster = c.InternalName()
 	ctx.Context.User = user
@@ -68,7 +68,7 @@ func newKubeconfig(c *model.Cluster, server string, ca kind.Secret, user string,
 }
 
 // clientConfig returns a kubeconfig that contains a client certificate and its key.
-func clientConfig(c *model.Cluster, server string, ca kind.Secret, user string, client kind.Secret) kubeconfig {
+func clientConfig(c *model.Cluster, server string, ca []byte, user string, client kind.Secret) kubeconfig {
 	return newKubeconfig(c, server, ca, user, kubeconfigAuth{CertificateData: client.Certificate, KeyData: client.Key})
 }
 

@@ -44,6 +44,7 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool, leaving nodeList) plan.Pla
 		{ID: stepFiles, Title: "Write certificates and configuration", Files: p.files(n)},
 		linkCertificateStep(),
 	}, runtimeSteps(*p.View, &n.State)...)}
+	out.Steps = append(out.Steps, signerStep(p.View.Cluster)...)
 	if n.Node.VM.Hardened {
 		out.Steps = append(out.Steps, keyServerSteps()...)
 	}
@@ -168,8 +169,9 @@ func (p *masterPlanner) imagesOf(n *node) images {
 func (p *masterPlanner) files(n *node) []plan.File {
 	v, endpoint := p.View, p.endpoint
 	name, address := n.Spec.Name, n.Address()
-	own := func(what string) kind.Secret { return v.Secrets[nodeSecret(what, name, address)] }
-	etcdCA, etcdClient := v.Secrets[secretEtcdCA], v.Secrets[secretEtcdClient]
+	own := func(what string) kind.Secret { return v.Secret(nodeSecret(what, name, address)) }
+	bundle := v.Keyring().Bundle
+	etcdCA, etcdClient := bundle(secretEtcdCA), v.Secret(secretEtcdClient)
 	var servers []string
 	if p.store.external {
 		etcdCA, etcdClient = p.store.credentials()
@@ -177,25 +179,25 @@ func (p *masterPlanner) files(n *node) []plan.File {
 	}
 
 	files := append(p.network.files(), []plan.File{
-		{Path: pkiDir + "/etcd/ca.crt", Mode: "0644", Content: etcdCA.Certificate},
-		{Path: pkiDir + "/front-proxy-ca.crt", Mode: "0644", Content: v.Secrets[secretFrontProxyCA].Certificate},
-		{Path: pkiDir + "/sa.key", Mode: "0600", Content: v.Secrets[secretServiceAccount].Key},
-		{Path: pkiDir + "/sa.pub", Mode: "0644", Content: v.Secrets[secretServiceAccount].PublicKey},
+		{Path: pkiDir + "/etcd/ca.crt", Mode: "0644", Content: etcdCA},
+		{Path: pkiDir + "/front-proxy-ca.crt", Mode: "0644", Content: bundle(secretFrontProxyCA)},
+		{Path: pkiDir + "/sa.key", Mode: "0600", Content: v.Secret(secretServiceAccount).Key},
+		{Path: pkiDir + "/sa.pub", Mode: "0644", Content: bundle(secretServiceAccount)},
 	}...)
 	type pair struct {
 		path   string
 		secret kind.Secret
 	}
 	pairs := []pair{
-		{"/ca", v.Secrets[secretCA]},
-		{"/apiserver", v.Secrets[apiServerSecret(v.Cluster, name, address, endpoint).Name]},
-		{"/apiserver-kubelet-client", v.Secrets[secretKubeletClient]},
+		{"/ca", kind.Secret{Certificate: bundle(secretCA), Key: v.Secret(secretCA).Key}},
+		{"/apiserver", v.Secret(apiServerSecret(v.Cluster, name, address, endpoint).Name)},
+		{"/apiserver-kubelet-client", v.Secret(secretKubeletClient)},
 		{"/apiserver-etcd-client", etcdClient},
-		{"/front-proxy-client", v.Secrets[secretFrontProxyClient]},
+		{"/front-proxy-client", v.Secret(secretFrontProxyClient)},
 	}
 	if !p.store.external {
 		pairs = append(pairs, pair{"/etcd/server", own(ofEtcdServer)}, pair{"/etcd/peer", own(ofEtcdPeer)},
-			pair{"/etcd/healthcheck-client", v.Secrets[secretEtcdHealthcheck]})
+			pair{"/etcd/healthcheck-client", v.Secret(secretEtcdHealthcheck)})
 	}
 	for _, pair := range pairs {
 		files = append(files,
@@ -203,10 +205,14 @@ func (p *masterPlanner) files(n *node) []plan.File {
 			plan.File{Path: pkiDir + pair.path + ".key", Mode: "0600", Content: pair.secret.Key})
 	}
 
+	if v.Cluster.Keys.Has(keyCA) {
+		files = append(files, plan.File{Path: signerFile, Mode: "0644", Content: v.Secret(secretCA).Certificate})
+	}
+
 	// The components of a control plane node connect to its own API server.
-	ca, local, shared := v.Secrets[secretCA], endpointURL(address), endpointURL(endpoint)
+	ca, local, shared := bundle(secretCA), endpointURL(address), endpointURL(endpoint)
 	config := func(path, server, user, secret string) plan.File {
-		return plan.File{Path: path, Mode: "0600", Content: clientConfig(v.Cluster, server, ca, user, v.Secrets[secret]).json()}
+		return plan.File{Path: path, Mode: "0600", Content: clientConfig(v.Cluster, server, ca, user, v.Secret(secret)).json()}
 	}
 	files = append(files,
 		config(adminConf, shared, "kubernetes-admin", secretAdmin),

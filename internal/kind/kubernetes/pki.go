@@ -31,15 +31,15 @@ const (
 	secretScheduler         = "scheduler"
 )
 
-// secretRequests returns the requests for all secrets that can be issued now.
-func secretRequests(c *lifecycle.Cluster, endpoint netip.Addr) []kind.Request {
+// secretRequests returns the requests for all secrets that can be issued now. The kubelets of renewing get new certificates.
+func secretRequests(c *lifecycle.Cluster, endpoint netip.Addr, renewing nodeList) []kind.Request {
 	requests := sharedSecrets(c.View.Cluster, etcdCluster{c}.clusterIDs())
 	if endpoint.IsValid() {
 		for _, n := range c.Control.Nodes {
 			requests = append(requests, masterSecrets(c.View.Cluster, n.Spec.Name, n.Address(), endpoint)...)
 		}
-		expired := c.Workers.Where(func(n *node) bool { return needsCertificate(n) && hasJoined(n) })
-		for _, n := range slices.Concat(c.Control.Nodes, joiningWorkers(c), expired) {
+		due := c.Workers.Where(func(n *node) bool { return (needsCertificate(n) || slices.Contains(renewing, n)) && hasJoined(n) })
+		for _, n := range slices.Concat(c.Control.Nodes, joiningWorkers(c), due) {
 			requests = append(requests, kubeletSecret(n))
 		}
 	}

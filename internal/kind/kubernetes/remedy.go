@@ -24,7 +24,7 @@ func remedy(v *kind.View, n *node) *lifecycle.Remedy {
 		step.Title, step.Command.Argv = "Restart etcd", []string{"systemctl", "restart", "etcd.service"}
 		step.LogUnits = []string{"etcd.service"}
 	case needsCertificate(n):
-		issued := v.Secrets[kubeletSecret(n).Name]
+		issued := v.Secret(kubeletSecret(n).Name)
 		step.Title, step.Command.Argv = "Give the kubelet a new certificate", shell(certificateScript, kubeletFirstCert, kubeletCert)
 		step.Command.Stdin = slices.Concat(issued.Certificate, issued.Key)
 	case mustRegister(n) && !n.Unhealthy():

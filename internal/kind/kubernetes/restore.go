@@ -39,11 +39,14 @@ var (
 		"certificatesigningrequests/",
 		"resourcequotas/[^/]+/pleiad-restore$", // it keeps pods from starting while a volume is being restored
 	}
-	// identityKeys tie a cluster to its own CAs, addresses and disks. A copy creates its own.
-	identityKeys = []string{
+	// trustKeys name the CAs that a cluster had. Its new control plane creates them again.
+	trustKeys = []string{
 		"configmaps/[^/]+/kube-root-ca.crt$",
 		"configmaps/kube-system/extension-apiserver-authentication$",
 		"configmaps/kube-public/cluster-info$",
+	}
+	// identityKeys tie a cluster to its own certificates, addresses and disks. A copy creates its own.
+	identityKeys = []string{
 		"daemonsets/kube-system/(flannel|kube-proxy)$",
 		"volumeattachments/",
 		"metallb.io/",
@@ -160,6 +163,9 @@ func (r restore) founderSteps(n *node) []plan.Step {
 
 func (r restore) loadStep(n *node) plan.Step {
 	c, skip := r.View.Cluster, transientKeys
+	if c.Restore.Copy || c.Keys.Has(keyCA) {
+		skip = slices.Concat(skip, trustKeys)
+	}
 	if c.Restore.Copy {
 		skip = slices.Concat(skip, identityKeys)
 	}

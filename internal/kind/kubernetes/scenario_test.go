@@ -28,7 +28,7 @@ var update = flag.Bool("update", false, "write the output of the scenarios to te
 //	applies NODE             prints what the node puts back, and the settings that belong to users
 //	unhealthy NODE...        the etcd of these nodes does not answer
 //
-// For the commands of backups and of settings, see world.backupCommand and world.settingsCommand. The
+// For the commands of backups, keys and settings, see world.backupCommand, keyCommand and settingsCommand. The
 // command "cluster" also takes settings.
 func TestScenarios(t *testing.T) {
 	kindtest.Play(t, *update, func() kindtest.Command {
@@ -90,6 +90,8 @@ func (s *scene) command(name string, args []string) ([]string, error) {
 		}
 	case "back-up", "backup-failure", "restore", "restored", "lost", "host-silent", "cut-off":
 		return w.backupCommand(name, args)
+	case "keys", "keys-reached", "cancel-rotation", "rotation", "lend", "secrets":
+		return w.keyCommand(name, args)
 	case "set", "set-pool", "mark", "roll-back", "updated", "prints", "input", "endpoint", "status":
 		return w.settingsCommand(name, args)
 	default:

@@ -16,10 +16,9 @@ type workerPlanner struct {
 }
 
 func newWorkerPlanner(s *situation) *workerPlanner {
-	ca := plan.File{Path: pkiDir + "/ca.crt", Mode: "0644", Content: s.View.Secrets[secretCA].Certificate}
 	return &workerPlanner{
 		situation:     s,
-		files:         append([]plan.File{ca}, s.network.files()...),
+		files:         append([]plan.File{caFile(s.View)}, s.network.files()...),
 		kubeletConfig: mustJSON(newKubeletConfiguration(s.View.Cluster)),
 	}
 }
@@ -37,7 +36,7 @@ func (p *workerPlanner) setPlans() {
 func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 	settings, confirm := p.settings.steps(n, images{})
 	files := n.Once(plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: p.files})
-	steps := slices.Concat([]plan.Step{files}, runtimeSteps(*p.View, &n.State), settings)
+	steps := slices.Concat([]plan.Step{files}, trustStep(p.View, n), runtimeSteps(*p.View, &n.State), settings)
 	if join {
 		if !hasJoined(n) {
 			steps = append(steps, p.credentialsStep(n), linkCertificateStep())

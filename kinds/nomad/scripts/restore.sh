@@ -26,8 +26,8 @@ fi
 nomad PUT operator/snapshot --max-time 800 --upload-file snapshot >/dev/null
 within 60 nomad GET nodes
 
+allow_sign_in # first, because the snapshot accepts the sign-in key of its source, or one that was rotated since
 if from_another_cluster; then
-  allow_sign_in # first, or the source's users could get new tokens
   own=$(query nomad acl/token/self .AccessorID)
   tokens=$(query nomad acl/tokens '.[].AccessorID')
   for id in $tokens; do [ "$id" = "$own" ] || nomad DELETE "acl/token/$id" >/dev/null; done

@@ -17,7 +17,8 @@ etcd3:
 restapi:
   listen: {{.Node.Address}}:8008
   connect_address: {{.Node.Address}}:8008
-  cafile: /etc/patroni/tls/ca.pem
+  {{- /* Patroni reads the CAs again only if their path changes. */}}
+  cafile: /etc/patroni/tls/{{if gt (len (.Secrets "ca")) 1}}./{{end}}ca.pem
   certfile: /etc/patroni/tls/cert.pem
   keyfile: /etc/patroni/tls/key.pem
   verify_client: required

@@ -12,3 +12,4 @@ export { ParameterField } from "./clusters/parameters";
 export { ChangePool } from "./clusters/ChangePool";
 export { UpdateCluster } from "./clusters/Update";
 export { Logins } from "./clusters/Logins";
+export { Keys } from "./clusters/Keys";

@@ -19,3 +19,4 @@ export const ParameterField = lazy(async () => ({ default: (await load()).Parame
 export const ChangePool = lazy(async () => ({ default: (await load()).ChangePool }));
 export const UpdateCluster = lazy(async () => ({ default: (await load()).UpdateCluster }));
 export const Logins = lazy(async () => ({ default: (await load()).Logins }));
+export const Keys = lazy(async () => ({ default: (await load()).Keys }));

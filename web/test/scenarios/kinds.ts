@@ -127,7 +127,7 @@ export default [
     },
   },
   {
-    name: "an owner changes a cluster, runs an action, and gives an application a login",
+    name: "an owner changes a cluster, runs an action, gives an application a login, and rotates the CA",
     as: "owner",
     async run(page) {
       const dialog = page.getByRole("dialog");
@@ -189,6 +189,15 @@ export default [
       await checkEveryLook(page, "the logins");
       await act(page, "Revoke shop", { Type: "shop" });
       await seeGone(page.getByText("Consumer · app_shop_"));
+
+      await link(tabs(page), "Keys").click();
+      await see(page, "The CA of the <brokers>");
+      await act(page, "Rotate", { Key: "ca" });
+      await see(page, "The new key is trusted, and the old one is in use");
+      await checkEveryLook(page, "the keys");
+      await act(page, "Drop old keys", { Type: "mail" });
+      await see(page, "In use · Generation 2");
+
       await act(page, "Delete", { "Also delete": true, Type: "mail" });
       await see(page, "mail has been deleted");
     },

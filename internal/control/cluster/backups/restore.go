@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
+	"github.com/pleiad/pleiad/internal/control/cluster/rotations"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -145,6 +146,10 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 			if err := changelogs.EndHistory(tx, now); err != nil {
 				return err
 			}
+		}
+
+		if err := rotations.Lend(tx, now, r.hidden.Origin.Secrets); err != nil {
+			return err
 		}
 
 		r.hidden.removeAddOns(now, v.Image)

@@ -65,7 +65,7 @@ func (r *Reconciler) apply(ctx context.Context, w *reconcile.Writer, was *model.
 		}
 	}
 	if len(d.Forget) > 0 {
-		if err := r.forgetSecrets(ctx, w, was.ID, d.Forget); err != nil {
+		if err := r.forgetSecrets(ctx, w, was, d.Forget); err != nil {
 			return err
 		}
 	}
@@ -131,9 +131,13 @@ func (r *Reconciler) changeUnwanted(ctx context.Context, w *reconcile.Writer, cl
 	})
 }
 
-func (r *Reconciler) forgetSecrets(ctx context.Context, w *reconcile.Writer, clusterID string, names []string) error {
+func (r *Reconciler) forgetSecrets(ctx context.Context, w *reconcile.Writer, was *model.Cluster, names []string) error {
 	return w.Update(ctx, func(tx *store.Tx) error {
-		s, err := Secrets.Get(tx, clusterID)
+		if cl, err := store.Clusters.Get(tx, was.ID); err != nil || !slices.Equal(cl.Keys, was.Keys) {
+			return store.IgnoreNotFound(err) // a stale decision could forget a new key
+		}
+
+		s, err := Secrets.Get(tx, was.ID)
 		if err != nil {
 			return store.IgnoreNotFound(err)
 		}
@@ -188,6 +192,7 @@ func (r *Reconciler) describe(cl *model.Cluster, d kind.Decision) {
 	if len(d.ForgottenUsers) > 0 {
 		cl.FormerUsers = slices.DeleteFunc(slices.Clone(cl.FormerUsers), func(id string) bool { return slices.Contains(d.ForgottenUsers, id) })
 	}
+	cl.Rotation = cl.Rotation.With(d.Rotation)
 	addons.Record(cl, d.AddOns, r.Now())
 	maps.Copy(cl.ExtendedProperties, d.Publish)
 	for k, v := range d.Publish {

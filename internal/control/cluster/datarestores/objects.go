@@ -30,7 +30,7 @@ func (j volumeJob) objects(ctx context.Context) ([]kubeobjects.Object, error) {
 		return nil, err
 	}
 
-	extract := &kubeobjects.Extract{From: j.r.Namespace, To: j.r.NewNamespace, SecretsKey: kubernetes.SecretsKey(origin.Secrets)}
+	extract := &kubeobjects.Extract{From: j.r.Namespace, To: j.r.NewNamespace, SecretsKeys: kubernetes.SecretsKeys(origin)}
 	extract.Copy = j.r.Copy || j.r.ClusterID != j.r.OwnerID
 
 	err = hypervisor.Pipe(func(w io.Writer) error { return j.ClusterFiles.Export(ctx, j.r.BackupID, w) },

@@ -9,6 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/base/undo"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
+	"github.com/pleiad/pleiad/internal/control/cluster/rotations"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -58,7 +59,7 @@ func (r request) successor(from source) (*model.Cluster, error) {
 		ImageID: image.ID, Version: was.Version, Converged: was.Converged, Hardened: was.Hardened, AntiAffinity: was.AntiAffinity,
 		ControlPlane: was.ControlPlane, Service: was.Service, ProviderID: was.ProviderID,
 		Pools: slices.Clone(was.Pools), WorkerCount: was.WorkerCount, DiskSizeGB: was.DiskSizeGB, DataDiskGB: was.DataDiskGB,
-		ClusterOptions: was.ClusterOptions, Settings: was.Settings, Logins: was.Logins, BackupSchedule: was.BackupSchedule,
+		ClusterOptions: was.ClusterOptions, Settings: was.Settings, Logins: was.Logins, Keys: was.Keys, BackupSchedule: was.BackupSchedule,
 		SubnetID: was.SubnetID, AdditionalSubnetIDs: was.AdditionalSubnetIDs, PodCIDR: was.PodCIDR, ServiceCIDR: was.ServiceCIDR,
 		Egress: was.Egress, PasswordsFor: was.PasswordsFor, ExtendedProperties: map[string]string{},
 		RoleBindings: r.roles(was.RoleBindings), Creator: was.Creator, RestoreTests: was.RestoreTests,
@@ -175,12 +176,15 @@ func (r request) handOver(tx *store.Tx, cl *model.Cluster, from source, dataDisk
 		return nil, nil
 	}
 
-	_, err := r.Backups.Inherit(tx, cl) // the cluster has those secrets already
+	origin, err := r.Backups.Inherit(tx, cl)
 	if errors.Is(err, model.ErrorOf(model.CodeBackupNotFound)) && from.backup.ProjectID != cl.ProjectID {
 		return nil, model.Errorf(model.CodeInvalidEntity, "projectId: cluster %s needs backup %s, which only its own project can use", r.kept.Name, from.backup.Name).
 			WithAction("restore it into the project that had it")
 	}
 	if err != nil {
+		return nil, err
+	}
+	if err := rotations.Lend(tx, cl, origin); err != nil {
 		return nil, err
 	}
 	return r.Backups.TakeBackVolumes(tx, cl, from.backup, false)

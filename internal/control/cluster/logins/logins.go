@@ -68,7 +68,7 @@ func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.
 			return err
 		}
 		issued.Endpoint, issued.ReadEndpoint = cl.Endpoint, cl.ExtendedProperties[model.PropertyReadEndpoint]
-		issued.CA = string(secrets.Secrets[caSecret].Certificate)
+		issued.CA = string(kind.Keyring{States: cl.Keys, Stored: secrets.Secrets}.Bundle(caSecret))
 		cl.Logins = append(slices.Clip(cl.Logins), issued.ClusterLogin)
 		return tasks.PutWithCluster(tx, task, cl)
 	})

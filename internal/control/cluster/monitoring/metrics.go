@@ -9,6 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/health"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/pki"
@@ -170,7 +171,8 @@ func (s *Service) collectCertificates(g gauges, cl *model.Cluster) error {
 		}
 	}
 	g.set(nextRenewal, renewal)
-	if ca, err := pki.ParseCertificate(issued.Secrets[caSecret].Certificate); err == nil {
+	ring := kind.Keyring{States: cl.Keys, Stored: issued.Secrets}
+	if ca, err := pki.ParseCertificate(ring.InUse(caSecret).Certificate); err == nil {
 		g.set(caExpiry, float64(ca.NotAfter.Unix()))
 	}
 	return nil

@@ -92,7 +92,8 @@ func (s *Service) hubOf(projectID string) (*hub, error) {
 	if secret == "" || len(addresses) == 0 {
 		return nil, nil
 	}
-	return &hub{cl, "https://" + addresses[0], string(issued.Secrets[caSecret].Certificate), []byte(secret)}, nil
+	ca := kind.Keyring{States: cl.Keys, Stored: issued.Secrets}.Bundle(caSecret)
+	return &hub{cl, "https://" + addresses[0], string(ca), []byte(secret)}, nil
 }
 
 const noStore = "no cluster of the project runs the add-on " + StoreAddOn

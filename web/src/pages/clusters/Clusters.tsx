@@ -26,7 +26,7 @@ import { Card, Facts, Loading, Page, Split, Tabs } from "../../ui/Page";
 import { Table, type Column } from "../../ui/Table";
 import { useAsync, useTick } from "../../ui/useAsync";
 import { ClusterBackups, supportsBackups } from "../Backups";
-import { Logins } from "../later";
+import { Keys, Logins } from "../later";
 import { clusterActions, deleteClusterAction, resumeAction } from "./actions";
 import { AddOns, addOnsOf } from "./AddOns";
 import { optionFacts } from "./options";
@@ -74,6 +74,7 @@ function ClusterPage({ of: cluster }: { of: Cluster }) {
         volumes={volumes.length > 0 && <DiskTable rows={volumes} />}
         backups={supportsBackups(cluster) && <ClusterBackups cluster={cluster} />}
         logins={Boolean(kind?.loginRoles) && <Logins cluster={cluster} />}
+        keys={Boolean(cluster.endpoint) && <Keys cluster={cluster} />}
         history={<ClusterHistory cluster={cluster} />}
         webhooks={can("grant", cluster) && <Webhooks scope={{ clusterId: cluster.id }} editable />}
       />
@@ -101,7 +102,7 @@ function Summary({ cluster }: { cluster: Cluster }) {
           [t.field.project, projectLink(cluster.projectId)],
           [t.field.version, software(cluster)],
           [t.field.endpoint, cluster.endpoint && <Copyable text={cluster.endpoint} />],
-          [t.appLogin.readEndpoint, readEndpoint && <Copyable text={readEndpoint} />],
+          [t.readEndpoint, readEndpoint && <Copyable text={readEndpoint} />],
           [t.tabs.addOns, cluster.addOns?.map((addOn) => addOn.name).join(", ")],
           [t.field.image, linkTo(images, cluster.imageId)],
           [t.image.outdatedBy, linkTo(images, cluster.newerImage?.id)],

@@ -8,6 +8,7 @@ import { completed } from "../../api/tasks";
 import { spellOut } from "../../format";
 import { NameInput } from "../../parts/fields";
 import { t } from "../../text";
+import { loginTexts as text } from "../../texts/keys";
 import { Actions } from "../../ui/Actions";
 import { Button, IconButton } from "../../ui/Button";
 import { Copyable } from "../../ui/Copy";
@@ -18,8 +19,6 @@ import { Notice } from "../../ui/Notice";
 import { Card, Facts } from "../../ui/Page";
 import { save } from "../../ui/save";
 import { Time } from "../../ui/Time";
-
-const text = t.appLogin;
 
 /** Logins lists the logins of applications. Owners can add and revoke them. */
 export function Logins({ cluster }: { cluster: Cluster }) {
@@ -106,7 +105,7 @@ function Issued({ cluster, login }: { cluster: Cluster; login: Schema["IssuedLog
           [text.user, <Copyable text={login.user} />],
           [text.password, <Copyable text={login.password} />],
           [t.field.endpoint, <Copyable text={login.endpoint} />],
-          [text.readEndpoint, login.readEndpoint && <Copyable text={login.readEndpoint} />],
+          [t.readEndpoint, login.readEndpoint && <Copyable text={login.readEndpoint} />],
         ]}
       />
       <Button icon={Download} onClick={download}>

@@ -17,3 +17,7 @@ SELECT format('SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE uses
     format('ALTER ROLE %I NOLOGIN NOREPLICATION PASSWORD NULL', rolname),
     format('DO $$ BEGIN DROP ROLE %I; EXCEPTION WHEN dependent_objects_still_exist THEN END $$', rolname)
   FROM pleiad.logins WHERE rolname NOT IN (SELECT "User" FROM json_to_recordset(:'logins') AS l("User" text)) \gexec
+
+-- A rotation changes these passwords, and a restore brings back earlier ones. Nodes of older images have no such file.
+\set passwords `cat /etc/patroni/passwords.json 2>/dev/null || echo {}`
+SELECT format('ALTER ROLE %I PASSWORD %L', key, value) FROM json_each_text(:'passwords') WHERE key IN (SELECT rolname FROM pg_roles) \gexec
