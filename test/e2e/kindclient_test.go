@@ -116,7 +116,7 @@ func (c *kindClient) keepWriting(t *testing.T) (stop func()) {
 	before := len(c.snapshot())
 	writer.Go(func() {
 		for i := 0; ctx.Err() == nil; i++ {
-			if c.tryWrite(ctx, fmt.Sprint("key", i)) != nil {
+			if c.tryWrite(ctx, fmt.Sprint("key", before, "-", i)) != nil { // a failed write may destroy an earlier value
 				select { // leave the CPU to the failover
 				case <-ctx.Done():
 				case <-time.After(time.Second):

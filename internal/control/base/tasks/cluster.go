@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -76,6 +77,15 @@ func CheckWorked(cl *model.Cluster, name string) error {
 			WithAction("%s", UntilReady(cl))
 	}
 	return nil
+}
+
+// RequireUpgraded refuses a request while a server of an earlier release is running. harm says what that server would do.
+func (b Base) RequireUpgraded(ctx context.Context, harm string) error {
+	if upgraded, err := b.Store.Upgraded(ctx); err != nil || upgraded {
+		return err
+	}
+	return model.Errorf(model.CodeStateError, "a server of an earlier release is still running, and %s", harm).
+		WithAction("ask an operator to upgrade all servers; 'pleiad replica list' shows their versions")
 }
 
 // UntilReady says how a cluster becomes READY. Waiting helps only while it has a task.

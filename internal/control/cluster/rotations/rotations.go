@@ -59,6 +59,9 @@ func (s *Service) RotateKeys(ctx context.Context, clusterID string, spec model.K
 	if err != nil {
 		return nil, err
 	}
+	if err := s.RequireUpgraded(ctx, "would not know the new keys"); err != nil {
+		return nil, err
+	}
 
 	task := s.NewTask(model.OpRotateKeys, model.Entity{ID: clusterID, Kind: "cluster"}, model.OpRotateKeys)
 	return task, s.Update(ctx, func(tx *store.Tx) error {
