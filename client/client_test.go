@@ -298,6 +298,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.VMs.Resume(ctx, id); return err },
 		func() error { _, err := c.VMs.AttachDisk(ctx, id, types.VMDiskOperation{}); return err },
 		func() error { _, err := c.VMs.DetachDisk(ctx, id, types.VMDiskOperation{}); return err },
+		func() error { _, err := c.VMs.SetAllowedSources(ctx, id, ""); return err },
 		func() error { _, err := c.VMs.SetMetadata(ctx, id, nil); return err },
 		func() error { _, err := c.VMs.AddTag(ctx, id, "t"); return err },
 		func() error { _, err := c.VMs.AttachISO(ctx, id, "d.iso", strings.NewReader("x")); return err },

@@ -99,3 +99,8 @@ func (v VMs) ConsoleTicket(ctx context.Context, id string) (*types.Task, error) 
 func (v VMs) Networks(ctx context.Context, id string) (*types.Task, error) {
 	return get[types.Task](ctx, v.c, at("vms", id, "subnets"))
 }
+
+// SetAllowedSources says who may connect to a VM. An empty list allows everybody.
+func (v VMs) SetAllowedSources(ctx context.Context, id, list string) (*types.Task, error) {
+	return v.c.create(ctx, at("vms", id, "set_allowed_sources"), types.AllowedSourcesSpec{AllowedSources: list})
+}

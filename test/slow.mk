@@ -165,6 +165,12 @@ test-partitions: ## cut a minority of the voters off from a cluster of each fold
 test-keys: ## rotate all keys of Kubernetes and of each folder in KINDS while clients use them
 	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestKeys)'
 
+.PHONY: test-sources
+test-sources: image ## send packets to clusters with allowed sources, also to load balancers and published ports
+	@hack/install run lxd test
+	$(call kind_images,kinds/swarm kinds/postgresql)
+	$(E2E) -run '$(or $(RUN),TestSources)' -kinds ''
+
 .PHONY: test-lost-quorum
 test-lost-quorum: ## recover Kubernetes and each folder in KINDS from a survivor and from a backup
 	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestLostQuorum)'

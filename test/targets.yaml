@@ -105,6 +105,25 @@ targets:
         paths: kinds/{postgresql,valkey}/ internal/control/cluster/restoretests/ internal/kind/diskspace/ test/e2e/restoretest_
         with: {RUN: TestRestoreTests}
 
+  - target: test-keys
+    shows: all keys of each type rotate while a client works, old credentials are refused afterwards, and older backups still restore
+    protects: data
+    days: 30
+    waits: true
+    paths: +data internal/control/cluster/rotations/ test/e2e/keys_
+    parts:
+      - {name: kubernetes, minutes: 20, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/kubernetes}}
+      - {name: masters, minutes: 20, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/masters}}
+      - {name: etcd, minutes: 10, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/etcd}}
+      - name: databases
+        minutes: 15
+        paths: +folder kinds/{postgresql,valkey}/
+        with: {KINDS: kinds/postgresql kinds/valkey, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
+      - name: others
+        minutes: 20
+        paths: +folder kinds/{nomad,spark,swarm}/ examples/zookeeper/
+        with: {KINDS: kinds/nomad kinds/spark kinds/swarm examples/zookeeper, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
+
   - target: test-lost-quorum
     shows: Kubernetes and each kind with a script `revive` recover from one survivor of three, and from a backup
     protects: data
@@ -148,6 +167,7 @@ targets:
         minutes: 15
         paths: +folder +data kinds/{mends,postgresql/} test/e2e/{mend,history}_
         with: {RUN: TestServerUpgradeMendsHistories}
+      - {name: benchmark, minutes: 12, paths: +kubernetes test/e2e/benchmark_, with: {RUN: TestServerUpgradeHardens}}
 
   - target: test-major-upgrade
     shows: PostgreSQL goes from 17 to 18, also in a cluster of v0.6.0, and stays at 17 if that fails
@@ -236,25 +256,6 @@ targets:
     parts:
       - {name: kubernetes, minutes: 12, paths: +kubernetes test/e2e/reports_, with: {RUN: "TestReports/(kubernetes|first)"}}
       - {name: others, minutes: 15, paths: "+folder kinds/{nomad,swarm}/ test/e2e/reports_", with: {SKIP: "TestReports/(kubernetes|first)"}}
-
-  - target: test-keys
-    shows: all keys of each type rotate while a client works, old credentials are refused afterwards, and older backups still restore
-    protects: data
-    days: 30
-    waits: true
-    paths: +data internal/control/cluster/rotations/ test/e2e/keys_
-    parts:
-      - {name: kubernetes, minutes: 20, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/kubernetes}}
-      - {name: masters, minutes: 20, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/masters}}
-      - {name: etcd, minutes: 10, paths: +kubernetes, with: {KINDS: "", RUN: TestKeys/etcd}}
-      - name: databases
-        minutes: 15
-        paths: +folder kinds/{postgresql,valkey}/
-        with: {KINDS: kinds/postgresql kinds/valkey, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
-      - name: others
-        minutes: 20
-        paths: +folder kinds/{nomad,spark,swarm}/ examples/zookeeper/
-        with: {KINDS: kinds/nomad kinds/spark kinds/swarm examples/zookeeper, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
 
   - target: test-advice
     shows: after a crash loop, a damaged etcd, a lost quorum or a start that fails, the check has one finding, and its command mends the cluster
@@ -461,6 +462,15 @@ targets:
     days: 60
     minutes: 6
     paths: nodeimage/{folder,apt,internal/kindrecipe/}
+
+  - target: test-sources
+    shows: only allowed sources reach a cluster's API, database, node ports, published ports and load balancers
+    protects: features
+    days: 30
+    waits: true
+    paths: +kubernetes +folder internal/{control/infra/firewalls,input/sources}/ kinds/{postgresql,swarm}/ test/e2e/sources_
+    parts:
+      - {name: all, minutes: 20}
 
   - target: test-terraform
     shows: the Terraform example is applied to an empty installation with real hosts

@@ -7,6 +7,7 @@ type Capability string
 
 // Values of Capability.
 const (
+	CapabilityAllowedSources    Capability = "allowedSources" // see HostFacts.RestrictsSources
 	CapabilityConsoles          Capability = "consoles"
 	CapabilityDisks             Capability = "disks"
 	CapabilityDiskMoves         Capability = "diskMoves"

@@ -53,6 +53,9 @@ type Cluster struct {
 	Converged bool `json:"converged,omitempty"`
 	// Whether new control plane nodes enforce Pod Security, keep an audit log and encrypt secrets.
 	Hardened bool `json:"hardened,omitempty"`
+	// How much of the CIS benchmark new Kubernetes nodes follow.
+	// Values: harmless, full.
+	Benchmark Benchmark `json:"benchmark,omitempty"`
 	// AntiAffinity is "strict" if nodes of one role must not share a host. Otherwise they
 	// are spread over as many hosts as are available.
 	// Values: strict, preferred.
@@ -68,6 +71,8 @@ type Cluster struct {
 	DataDiskLimitGB int `json:"dataDiskLimitGb,omitempty"`
 	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow string `json:"upgradeWindow,omitempty"`
+	// List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none.
+	AllowedSources string `json:"allowedSources,omitempty"`
 	// Refuse to delete the cluster.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Values of the settings of the cluster's type.

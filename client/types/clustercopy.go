@@ -11,8 +11,10 @@ type ClusterOriginal struct {
 	// Cluster whose etcd nodes it used. A copy does not.
 	ProviderID string `json:"etcdClusterId,omitempty"`
 	// Values: strict, preferred.
-	AntiAffinity        string         `json:"antiAffinity,omitempty"`
-	Hardened            bool           `json:"hardened,omitempty"`
+	AntiAffinity string `json:"antiAffinity,omitempty"`
+	Hardened     bool   `json:"hardened,omitempty"`
+	// Values: harmless, full.
+	Benchmark           Benchmark      `json:"benchmark,omitempty"`
 	SubnetID            string         `json:"subnetId,omitempty"`
 	SubnetName          string         `json:"subnetName,omitempty"`
 	AdditionalSubnetIDs []string       `json:"additionalSubnetIds,omitempty"`
@@ -23,6 +25,8 @@ type ClusterOriginal struct {
 	DataDiskLimitGB int `json:"dataDiskLimitGb,omitempty"`
 	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow string `json:"upgradeWindow,omitempty"`
+	// List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none.
+	AllowedSources string `json:"allowedSources,omitempty"`
 	// Refuse to delete the cluster.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 

@@ -21,6 +21,8 @@ type ClusterUpdateSpec struct {
 	DataDiskLimitGB *int `json:"dataDiskLimitGb,omitempty"`
 	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow *string `json:"upgradeWindow,omitempty"`
+	// List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none.
+	AllowedSources *string `json:"allowedSources,omitempty"`
 	// Refuse to delete the cluster.
 	DeletionProtection *bool `json:"deletionProtection,omitempty"`
 }

@@ -214,6 +214,8 @@ type HostFacts struct {
 	CreatesNetworks bool `json:"createsNetworks,omitempty"`
 	// Whether tunnels extend such networks between this host and others.
 	Tunnels bool `json:"tunnels,omitempty"`
+	// Whether the host can enforce the allowed sources of a VM.
+	RestrictsSources bool `json:"restrictsSources,omitempty"`
 	// PCI devices that the host passes through to VMs. Fixed sizes list their own.
 	Devices []HostDevice `json:"devices,omitempty"`
 	// The only sizes that VMs can have, the smallest first.

@@ -229,6 +229,8 @@ type ClusterCreateSpec struct {
 	DataDiskLimitGB int `json:"dataDiskLimitGb,omitempty"`
 	// Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin.
 	UpgradeWindow string `json:"upgradeWindow,omitempty"`
+	// List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none.
+	AllowedSources string `json:"allowedSources,omitempty"`
 	// Refuse to delete the cluster.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 }
@@ -237,7 +239,7 @@ type ClusterCreateSpec struct {
 type ClusterChangeVersionOperation struct {
 	// New node image.
 	NewImageID string `json:"newImageId"`
-	// Turn on Pod Security, the audit log and the encryption of secrets in a Kubernetes cluster from an earlier version of Pleiad.
+	// Give a Kubernetes cluster from an earlier version of Pleiad all safeguards of a new one, even those that can stop a workload.
 	Harden bool `json:"harden,omitempty"`
 	// Ignore disruption budgets.
 	Force bool `json:"force,omitempty"`

@@ -51,6 +51,8 @@ type VM struct {
 	Solo bool `json:"solo,omitempty"`
 	// Image of the container that the VM runs.
 	ContainerImage string `json:"containerImage,omitempty"`
+	// List of the only ones that may connect. Omitted if everybody may.
+	AllowedSources string `json:"allowedSources,omitempty"`
 	// Refuse to delete the VM.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Deleting is set when the VM must be deleted, whatever its state.
@@ -116,6 +118,10 @@ type VMNetwork struct {
 	NoFloating bool `json:"noFloating,omitempty"`
 	// Whether the VM receives packets for floating addresses only after Pleiad has told its host so.
 	Routed bool `json:"routed,omitempty"`
+	// Whether the host should accept connections to the VM only from sources.
+	Restricted bool `json:"restricted,omitempty"`
+	// Ranges that the VM's allowed sources stand for.
+	Sources []string `json:"sources,omitempty"`
 }
 
 // AttachedDisk is a disk of a VM: created with the VM, or persistent.
@@ -168,6 +174,8 @@ type VMCreateSpec struct {
 	AntiAffinities []LocalitySpec `json:"antiAffinities,omitempty"`
 	// User data for cloud-init in the image, as text or as gzip in base64, or public SSH keys. Not returned.
 	UserData string `json:"userData,omitempty"`
+	// List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none.
+	AllowedSources string `json:"allowedSources,omitempty"`
 	// Refuse to delete the VM.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 }

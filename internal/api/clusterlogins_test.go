@@ -29,3 +29,7 @@ func (fakeOperations) Keys(context.Context, string) (model.ClusterKeys, error) {
 func (f fakeOperations) RotateKeys(_ context.Context, id string, spec model.KeyRotationSpec) (*model.Task, error) {
 	return f.record("RotateKeys " + id + " " + string(spec.Action))
 }
+
+func (f fakeOperations) SetVMSources(_ context.Context, id string, spec model.AllowedSourcesSpec) (*model.Task, error) {
+	return f.record("SetVMSources " + id + " " + spec.AllowedSources)
+}

@@ -242,6 +242,7 @@ var table = []struct {
 	{"POST /v1/vms/{id}/resume", vmWriters, "/v1/vms/vm/resume", ""},
 	{"POST /v1/vms/{id}/attach_disk", projectWriters, "/v1/vms/vm/attach_disk", `{"diskId":"persistent-disk"}`},
 	{"POST /v1/vms/{id}/detach_disk", projectWriters, "/v1/vms/vm/detach_disk", `{"diskId":"persistent-disk"}`},
+	{"POST /v1/vms/{id}/set_allowed_sources", vmOwners, "/v1/vms/vm/set_allowed_sources", `{"allowedSources":"none"}`},
 	{"POST /v1/vms/{id}/set_metadata", vmWriters, "/v1/vms/vm/set_metadata", `{"metadata":{"a":"b"}}`},
 	{"POST /v1/vms/{id}/tags", vmWriters, "/v1/vms/vm/tags", `{"value":"t"}`},
 	{"POST /v1/vms/{id}/attach_iso", vmWriters, "/v1/vms/vm/attach_iso", ""},

@@ -66,6 +66,7 @@ type Services struct {
 	Workloads       Workloads
 	Calls           Calls
 	Upgrades        Upgrades
+	Firewalls       Firewalls
 	ClusterKeys     ClusterKeys
 	SBOMs           SBOMs
 	VMs             VMs
@@ -135,6 +136,7 @@ func ServicesOf(c *control.Controller) Services {
 		Workloads:       c.Workloads,
 		Calls:           c.Calls,
 		Upgrades:        c.Upgrades,
+		Firewalls:       c.Firewalls,
 		ClusterKeys:     c.Rotations,
 		SBOMs:           c.Images,
 		VMs:             c.VMs,

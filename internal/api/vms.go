@@ -80,6 +80,10 @@ func vmRoutes(s *server) {
 	change(s, vms.op("attachDisk", "POST /v1/vms/{id}/attach_disk", "Attach a persistent disk to a VM"), vms, s.VMs.AttachDisk)
 	change(s, vms.op("detachDisk", "POST /v1/vms/{id}/detach_disk", "Detach a persistent disk from a VM"), vms, s.VMs.DetachDisk)
 	change(s, vms.op("setVMMetadata", "POST /v1/vms/{id}/set_metadata", "Replace the metadata of a VM"), vms, s.VMs.SetMetadata)
+	change(s, vms.op("setVMAllowedSources", "POST /v1/vms/{id}/set_allowed_sources", "Say who may connect to a VM"), vms,
+		func(ctx context.Context, id string, spec model.AllowedSourcesSpec) (*model.Task, error) {
+			return s.Firewalls.SetVMSources(ctx, id, spec)
+		})
 	change(s, vms.op("addVMTag", "POST /v1/vms/{id}/tags", "Add a tag to a VM"), vms, s.VMs.AddTag)
 	change(s, vms.op("createVMImage", "POST /v1/vms/{id}/create_image", "Create an image from a stopped VM"), vms, s.VMs.ImageOfVM)
 	attachISORoute(s, vms.op("attachISO", "POST /v1/vms/{id}/attach_iso", "Insert a disc image into the drive of a VM"))
@@ -87,6 +91,11 @@ func vmRoutes(s *server) {
 	roleRoutes(s, "VM", vms, func(v model.VM) []model.RoleBinding { return v.RoleBindings })
 	getTask(s, vms.op("getMKSTicket", "GET /v1/vms/{id}/mks_ticket", "Create a ticket for the console of a VM (it is in the properties of the returned task)"), s.VMs.ConsoleTicket)
 	getTask(s, vms.op("getVMNetworks", "GET /v1/vms/{id}/subnets", "List the network connections of a VM (they are in the properties of the returned task)"), s.VMs.VMNetworks)
+}
+
+// Firewalls is the service that changes the allowed sources of VMs. Those of a cluster are one of its options.
+type Firewalls interface {
+	SetVMSources(ctx context.Context, id string, spec model.AllowedSourcesSpec) (*model.Task, error)
 }
 
 // createVM passes on user data in the form that cloud-init understands.

@@ -46,6 +46,7 @@ var outcomes = map[string]string{
 	"ROTATE_KEYS":                       "Updated the keys of %s",
 	"ROTATE_SIGNING_KEY":                "Replaced the signing key of %s",
 	"RUN_CLUSTER_ACTION":                "Ran the action on %s",
+	"SET_ALLOWED_SOURCES":               "Set the allowed sources of %s",
 	"SET_AVAILABILITYZONE":              "Set the availability zone of %s",
 	"SET_BACKUP_SCHEDULE":               "Set the backup schedule of %s",
 	"SET_DEFAULT_NETWORK":               "Made %s the default",

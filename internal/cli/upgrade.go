@@ -44,7 +44,7 @@ The hosts need room for one additional node. The project's quota does not.`
 	f.drain.add(c)
 	noWaitFlag(c, &f.noWait)
 	images.completeFlag(s, c, "image-id")
-	c.Flags().BoolVar(&f.harden, "harden", false, "turn on Pod Security, the audit log and the encryption of secrets in a cluster from an earlier version of Pleiad")
+	c.Flags().BoolVar(&f.harden, "harden", false, "give a cluster from an earlier version of Pleiad all safeguards of a new one, even those that can stop a workload")
 	return c
 }
 

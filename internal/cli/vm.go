@@ -57,6 +57,7 @@ var vms = resource[types.VM, client.VMs]{
 	verdict: verdict[types.VM]{func(v types.VM) *types.Health { return v.Health }, "run 'pleiad vm show %s'"},
 	optional: []column[types.VM]{
 		{"Container image", func(v types.VM) string { return v.ContainerImage }},
+		{"Allowed sources", func(v types.VM) string { return v.AllowedSources }},
 		{"Deletion protection", func(v types.VM) string { return onText(v.DeletionProtection) }},
 	},
 	forPeople: []column[types.VM]{
@@ -85,7 +86,7 @@ func vmCommand(s *session) *cobra.Command {
 		vms.action(s, "start", "Start a VM", client.VMs.Start), stop,
 		vms.action(s, "restart", "Restart a VM", client.VMs.Restart), suspend,
 		vms.action(s, "resume", "Resume a suspended VM", client.VMs.Resume),
-		vmResize(s),
+		vmResize(s), vmSetAllowedSources(s),
 		vmDisk(s, "attach-disk", "Attach a persistent disk to a VM", client.VMs.AttachDisk),
 		vmDisk(s, "detach-disk", "Detach a persistent disk from a VM", client.VMs.DetachDisk))
 }

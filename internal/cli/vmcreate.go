@@ -69,6 +69,7 @@ The disks are deleted with the VM. Use a persistent disk for data that must outl
 		f.StringVarP(&flags.bootFlavor, "boot-disk-flavor", "b", "", "`FLAVOR` of the boot disk, unless --disks has one")
 		f.StringVarP(&flags.disks, "disks", "d", "", "`DISKS`, comma separated: \"NAME FLAVOR [GB] boot=true\" or \"NAME FLAVOR GB\"")
 		f.StringVarP(&flags.networks, "networks", "w", "", "`SUBNETS`, comma separated, one for each network interface (default: the default subnet)")
+		f.StringVar(&spec.AllowedSources, "allowed-sources", "", "`LIST` of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none")
 		protectionFlag(f, &spec.DeletionProtection, "VM")
 	})
 	flagGroup(c, "Configuration of the guest", func(f *pflag.FlagSet) {

@@ -51,6 +51,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/calls"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
+	"github.com/pleiad/pleiad/internal/control/infra/firewalls"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/images"
 	"github.com/pleiad/pleiad/internal/control/infra/machines"
@@ -168,6 +169,7 @@ type Controller struct {
 	Logins     *logins.Service
 	Upgrades   *upgrades.Service
 	Rotations  *rotations.Service
+	Firewalls  *firewalls.Service
 	Photon     *photon.Service
 	AddOns     *addons.Service
 	Monitoring *monitoring.Service
@@ -291,6 +293,7 @@ func New(cfg Config) *Controller {
 	runner.Register(&addons.Reconciler{Base: base, Sessions: sessions}, &endpoints.Router{Base: base, Sessions: sessions, Tracker: nodes.Tracker})
 	runner.Register(upgrades.Checker{Core: core}, upgrades.Follower{Core: core}, upgrades.Roller{Core: core})
 	runner.Register(&pools.Autoscaler{Core: core}, &warm.Reconciler{Core: core}, rotations.Follower(core))
+	runner.Register(core.Updater().SourcesFollower(), firewalls.Keeper{Base: base, Sessions: sessions})
 	runner.Register(core.Updater().GrowthFollower(), updates.Grower{Updater: core.Updater()}, actions.Follower(base, core), logins.Follower(core), servicing.RestartFollower(core))
 	runner.Register(&backups.Reconciler{Core: backupCore, Audit: recorder.Record}, changelogs.Reconciler{Core: logs})
 	tests := restoretests.Core{Base: base, Clusters: core}
@@ -349,6 +352,7 @@ func New(cfg Config) *Controller {
 		NodeAccess: access,
 		Workloads:  &workloads.Service{Core: core, Nodes: access},
 		Upgrades:   &upgrades.Service{Core: core, Writer: users},
+		Firewalls:  &firewalls.Service{Base: base, Writer: users},
 		Rotations:  &rotations.Service{Core: core, Writer: users},
 		Logins:     &logins.Service{Core: core, Writer: users},
 		Photon:     &photon.Service{Base: base, Clusters: clusterService, Subnets: subnetService},

@@ -84,6 +84,13 @@ type Filters interface {
 	SetFloating(ctx context.Context, vmID string, n model.VMNetwork) error
 }
 
+// Firewall is implemented by Drivers whose facts can say that they restrict sources. CreateVM then honors them too.
+type Firewall interface {
+	// SetSources gives the interfaces of a VM their Restricted and Sources, whether it runs or not. The other fields are
+	// those that it was created with. Replies to the VM's own connections always pass.
+	SetSources(ctx context.Context, vmID string, networks []model.VMNetwork) error
+}
+
 // Screens is implemented by Drivers whose VMs have a screen.
 type Screens interface {
 	// ConsoleTicket returns a ticket that gives access to the screen of a running VM.

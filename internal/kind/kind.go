@@ -126,6 +126,8 @@ type View struct {
 	Subnet *model.Subnet
 	// PoolCIDRs are the ranges of the pools that are in other subnets.
 	PoolCIDRs []string
+	// Sources is what Cluster.AllowedSources stands for now.
+	Sources Sources
 	// Egress is the outbound access of the nodes, merged from the deployment and the cluster.
 	Egress model.Egress
 	// Accounts have the passwords of registries and proxies, merged in the same way.
@@ -145,6 +147,15 @@ type View struct {
 	// Users are the sorted ids of the other clusters that use this cluster's service nodes.
 	Users []string
 }
+
+// Sources says who may connect to a cluster, apart from its own nodes.
+type Sources struct {
+	Allowed []netip.Prefix
+	Guests  []Guests
+}
+
+// Guests may reach some addresses of a cluster, because Pleiad has told them to.
+type Guests struct{ From, To []netip.Prefix }
 
 // Node is an existing node.
 type Node struct {

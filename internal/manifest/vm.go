@@ -43,6 +43,8 @@ type VM struct {
 	UserData       Secret                   `json:"userData,omitzero" file:"initial" doc:"Input of cloud-init, or public SSH keys."`
 	Environment    map[string]Secret        `json:"environment,omitzero" file:"initial" doc:"Variables of the init process."`
 
+	AllowedSources *string `json:"allowedSources,omitzero" file:"clears" input:"text ..4096" doc:"List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none."`
+
 	BackupSchedule     *model.DataSchedule `json:"backups,omitzero" file:"clears" doc:"Schedule of backups, which include its persistent disks."`
 	DeletionProtection *bool               `json:"deletionProtection,omitzero" file:"clears" doc:"Refuse to delete or replace the VM."`
 	Access

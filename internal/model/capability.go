@@ -10,6 +10,7 @@ type Capability string
 
 // Values of Capability.
 const (
+	CapabilityAllowedSources    Capability = "allowedSources" // see HostFacts.RestrictsSources
 	CapabilityConsoles          Capability = "consoles"
 	CapabilityDisks             Capability = "disks"
 	CapabilityDiskMoves         Capability = "diskMoves"
@@ -24,6 +25,7 @@ const (
 
 // capabilityWords has the name of each capability in messages, and what users can do without it.
 var capabilityWords = map[Capability]struct{ name, instead string }{
+	CapabilityAllowedSources:    {"allowed sources for VMs", "set up a firewall inside the VM; see /manual/use/firewall on the server"},
 	CapabilityConsoles:          {"consoles", "log in to the VM, or use 'pleiad node logs NODE' for a node"},
 	CapabilityDisks:             {"disks apart from the root disk", "choose the zone or the subnet of other hosts, or keep the data on the root disk"},
 	CapabilityDiskMoves:         {"moving disks between hosts", "attach the disk to a VM on the disk's own host"},
@@ -62,6 +64,14 @@ func (c Capacity) Compare(o Capacity) int {
 
 // Supports reports whether a host has a capability. The facts must be Completed.
 func (f HostFacts) Supports(c Capability) bool { return !slices.Contains(f.Unsupported, c) }
+
+// Missing returns all that a host cannot do.
+func (f HostFacts) Missing() []Capability {
+	if f.RestrictsSources {
+		return f.Unsupported
+	}
+	return append(slices.Clip(f.Unsupported), CapabilityAllowedSources)
+}
 
 // Completed returns a driver's facts with the sizes in ascending order, and without the capabilities that
 // the other facts rule out.

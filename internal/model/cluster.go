@@ -73,6 +73,9 @@ type Cluster struct {
 	// Hardened is inherited by new nodes. Clusters from earlier versions of Pleiad must opt in,
 	// because their pods may violate Pod Security.
 	Hardened bool `json:"hardened,omitempty" doc:"Whether new control plane nodes enforce Pod Security, keep an audit log and encrypt secrets."`
+
+	Benchmark Benchmark `json:"benchmark,omitempty" enum:"harmless,full" doc:"How much of the CIS benchmark new Kubernetes nodes follow."`
+
 	// AntiAffinity is "strict" if nodes of one role must not share a host. Otherwise they
 	// are spread over as many hosts as are available.
 	AntiAffinity string `json:"antiAffinity,omitempty" enum:"strict,preferred"`

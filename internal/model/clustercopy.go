@@ -9,6 +9,7 @@ type ClusterOriginal struct {
 	ProviderID   string    `json:"etcdClusterId,omitempty" doc:"Cluster whose etcd nodes it used. A copy does not."`
 	AntiAffinity string    `json:"antiAffinity,omitempty" enum:"strict,preferred"`
 	Hardened     bool      `json:"hardened,omitempty"`
+	Benchmark    Benchmark `json:"benchmark,omitempty" enum:"harmless,full"`
 
 	SubnetID            string   `json:"subnetId,omitempty"`
 	SubnetName          string   `json:"subnetName,omitempty"`

@@ -1,11 +1,12 @@
 package model
 
-// clusterOptions declares the plain options of a cluster: single values that can change at any time, and that no node has to
-// take. A field here is in both requests, the document, the command line, the web page and the cluster's version. Its zero
+// clusterOptions declares the plain options of a cluster: single values that can change at any time, and for which no node
+// restarts. A field here is in both requests, the document, the command line, the web page and the cluster's version. Its zero
 // value turns the option off. Package option describes the tags.
 type clusterOptions[Number, Text, Switch any] struct {
 	DataDiskLimitGB Number `json:"dataDiskLimitGb,omitempty" input:"gigabytes 0..65536" needs:"dataDisks" flag:"data-disk-limit GB" title:"Disks grow to" doc:"Size in GB up to which the data disks grow by themselves, whenever one is 80% full."`
 	UpgradeWindow   Text   `json:"upgradeWindow,omitempty" input:"text ..200" maxLength:"200" syntax:"window" flag:"upgrade-window PERIOD" title:"Upgrade window" doc:"Weekly period in which the cluster upgrades itself to the image of its type, such as Sat,Sun 02:00-06:00 Europe/Berlin."`
+	AllowedSources  Text   `json:"allowedSources,omitempty" input:"text ..4096" maxLength:"4096" syntax:"sources" flag:"allowed-sources LIST" title:"Allowed sources" doc:"List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none."`
 
 	DeletionProtection Switch `json:"deletionProtection,omitempty" flag:"deletion-protection" title:"Deletion protection" doc:"Refuse to delete the cluster."`
 }

@@ -213,6 +213,8 @@ type HostFacts struct {
 	CreatesNetworks bool     `json:"createsNetworks,omitempty" doc:"Whether Pleiad can create the network of a subnet on the host."`
 	Tunnels         bool     `json:"tunnels,omitempty" doc:"Whether tunnels extend such networks between this host and others."`
 
+	RestrictsSources bool `json:"restrictsSources,omitempty" doc:"Whether the host can enforce the allowed sources of a VM."`
+
 	Devices []HostDevice `json:"devices,omitempty" doc:"PCI devices that the host passes through to VMs. Fixed sizes list their own."`
 
 	// Without these, a host makes VMs of any size on its own hardware, and has all capabilities.

@@ -186,7 +186,7 @@ type ClusterCreateSpec struct {
 // ClusterChangeVersionOperation replaces the nodes of a cluster with nodes of another image.
 type ClusterChangeVersionOperation struct {
 	NewImageID string `json:"newImageId" minLength:"1" doc:"New node image."`
-	Harden     bool   `json:"harden,omitempty" doc:"Turn on Pod Security, the audit log and the encryption of secrets in a Kubernetes cluster from an earlier version of Pleiad."`
+	Harden     bool   `json:"harden,omitempty" doc:"Give a Kubernetes cluster from an earlier version of Pleiad all safeguards of a new one, even those that can stop a workload."`
 	Force      bool   `json:"force,omitempty" doc:"Ignore disruption budgets."`
 
 	DrainTimeoutSeconds int `json:"drainTimeoutSeconds,omitempty" minimum:"0" maximum:"86400" doc:"How long to wait for the drain of a node before the task fails. Default: 1800."`

@@ -62,6 +62,8 @@ type VM struct {
 	// GaveWay is set in a spare that is being deleted, and whose capacity is already someone else's.
 	GaveWay bool `json:"gaveWay,omitempty" client:"-"`
 
+	AllowedSources string `json:"allowedSources,omitempty" doc:"List of the only ones that may connect. Omitted if everybody may."`
+
 	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the VM."`
 	// Deleting is set when the VM must be deleted, whatever its state.
 	Deleting bool `json:"deleting,omitempty"`
@@ -74,8 +76,9 @@ type VM struct {
 	Lineage string `json:"lineage,omitempty" client:"-"`
 	// GuestID is the id that a restored VM had when it first booted.
 	GuestID string `json:"guestId,omitempty" client:"-"`
-	// Hardened is the value that Cluster.Hardened had when the node was created.
-	Hardened bool `json:"hardened,omitempty" client:"-"`
+	// Hardened and Benchmark are the values that the cluster had when the node was created.
+	Hardened  bool      `json:"hardened,omitempty" client:"-"`
+	Benchmark Benchmark `json:"benchmark,omitempty" client:"-"`
 	// Leaving is set when a node must be replaced by another one on another host.
 	Leaving bool `json:"leaving,omitempty" client:"-"`
 	// PowerOff is set when a node must not run any more because another one replaces it.
@@ -133,6 +136,9 @@ type VMNetwork struct {
 	HostMAC      bool `json:"hostMac,omitempty" doc:"Whether the host chooses only the MAC address. It is empty until it has."`
 	NoFloating   bool `json:"noFloating,omitempty" doc:"Whether a node cannot hold the addresses of its cluster's load balancers, because of its host or its subnet."`
 	Routed       bool `json:"routed,omitempty" doc:"Whether the VM receives packets for floating addresses only after Pleiad has told its host so."`
+
+	Restricted bool     `json:"restricted,omitempty" doc:"Whether the host should accept connections to the VM only from sources."`
+	Sources    []string `json:"sources,omitempty" doc:"Ranges that the VM's allowed sources stand for."`
 }
 
 // Lease returns the lease of the interface's address, without a tenant.
@@ -223,6 +229,8 @@ type VMCreateSpec struct {
 
 	AntiAffinities []LocalitySpec `json:"antiAffinities,omitempty" maxItems:"100" doc:"Do not place the VM on the host of this vm, on this host, or in this availabilityZone."`
 	UserData       string         `json:"userData,omitempty" maxLength:"65536" doc:"User data for cloud-init in the image, as text or as gzip in base64, or public SSH keys. Not returned."`
+
+	AllowedSources string `json:"allowedSources,omitempty" maxLength:"4096" doc:"List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none."`
 
 	DeletionProtection bool `json:"deletionProtection,omitempty" doc:"Refuse to delete the VM."`
 }

@@ -19,6 +19,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/input"
+	"github.com/pleiad/pleiad/internal/input/sources"
 	"github.com/pleiad/pleiad/internal/input/window"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -37,6 +38,10 @@ type Option struct {
 var syntaxes = map[string]func(string) error{
 	"window": func(text string) error {
 		_, err := window.Parse(text)
+		return err
+	},
+	"sources": func(text string) error {
+		_, err := sources.Parse(text)
 		return err
 	},
 }

@@ -15,6 +15,7 @@ func testFeatures(t *testing.T, b *box) {
 	t.Run("roles", team.testRoles)
 	t.Run("Pod Security", team.testPodSecurity)
 	t.Run("secrets", team.testSecrets)
+	t.Run("CIS benchmark", func(t *testing.T) { expectFailedChecks(t, b, "demo") })
 
 	t.Run("in use", func(t *testing.T) { testClusterInUse(t, b) })
 	t.Run("web page", func(t *testing.T) { testPage(t, b) })

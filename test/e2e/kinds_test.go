@@ -78,7 +78,10 @@ func kindBriefly(name string) func(*testing.T, *box) {
 // testPostgreSQL writes to a database, reads its logs, backs it up, and restores it in place and into a new cluster.
 func testPostgreSQL(t *testing.T, b *box) {
 	k := newKindTrial(t, b, "../../kinds/postgresql")
-	k.run(t, []kindStage{{"create", k.create}, {"logs", k.lookInto}, {"slots", database{k}.leaveNoSlot}, {"restore", k.restore}, {"delete", k.delete}})
+	k.run(t, []kindStage{
+		{"create", k.create}, {"logs", k.lookInto}, {"sources", k.closeAndOpen}, {"slots", database{k}.leaveNoSlot}, {"restore", k.restore},
+		{"delete", k.delete},
+	})
 }
 
 // firewall sends packets to a port of the control plane that the kind does not list.

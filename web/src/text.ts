@@ -258,6 +258,8 @@ export const t = {
     startNow: "Start the VM when it has been created",
     stopToResize: (name: string) => `You must stop ${name} before you can resize it`,
     power: "Power",
+    firewall: "Firewall",
+    sources: "Allowed sources",
     start: "Start",
     stop: "Stop",
     restart: "Restart",

@@ -43,6 +43,7 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 			facts.Notes = append(facts.Notes, f.Message)
 		}
 		facts.CreatesNetworks, facts.Tunnels = true, d.settings.tunnelInterface != ""
+		facts.RestrictsSources = p.restrictsSources()
 		local := d.local && onThisMachine(p.Environment)
 		if local || d.socket {
 			facts.MachineIDs = append(facts.MachineIDs, driverkit.MachineIDs()...)

@@ -117,6 +117,9 @@ func TestOnTheHost(t *testing.T) {
 		testFilters(t, first, drivers["first"], func(change func(*hypervisor.VMSpec)) hypervisor.VMSpec { return create(t, "first", change) })
 	})
 	t.Run("files on a disk keep their owners", func(t *testing.T) { testOwners(t, first, second, create) })
+	t.Run("only allowed sources reach a VM", func(t *testing.T) {
+		testSources(t, first, drivers["first"], func(change func(*hypervisor.VMSpec)) hypervisor.VMSpec { return create(t, "first", change) })
+	})
 	t.Run("networks are separate", func(t *testing.T) { testNetworks(t, first) })
 	t.Run("the host can be checked", func(t *testing.T) { testInspect(t, first) })
 

@@ -268,8 +268,10 @@ func remove(ctx context.Context, c *lxdapi.Client, id string) error {
 		if err := removeOwnDisks(ctx, c, inst); err != nil {
 			return err
 		}
-		_, err := c.Do(ctx, http.MethodDelete, lxdapi.Path("instances", inst.Name), nil)
-		return err
+		if _, err := c.Do(ctx, http.MethodDelete, lxdapi.Path("instances", inst.Name), nil); err != nil {
+			return err
+		}
+		return removeACLs(ctx, c, inst)
 	})
 	if errors.Is(err, hypervisor.ErrNotFound) || lxdapi.HasStatus(err, http.StatusNotFound) {
 		return nil

@@ -28,6 +28,9 @@ func nic(ctx context.Context, c *lxdapi.Client, device string, n model.VMNetwork
 	default:
 		return nil, fmt.Errorf("network %s is neither managed by LXD nor a bridge", n.Network)
 	}
+	if err := restrict(ctx, c, d, n); err != nil {
+		return nil, err
+	}
 	if network.Type != "bridge" {
 		return d, nil
 	}

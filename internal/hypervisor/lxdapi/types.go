@@ -60,7 +60,8 @@ type Environment struct {
 	Server                 string          `json:"server"` // lxd or incus
 	ServerVersion          string          `json:"server_version"`
 	ServerPID              int             `json:"server_pid"`
-	Driver                 string          `json:"driver"` // such as "lxc | qemu"
+	Driver                 string          `json:"driver"`   // such as "lxc | qemu"
+	Firewall               string          `json:"firewall"` // nftables or xtables
 	KernelArchitecture     string          `json:"kernel_architecture"`
 	KernelVersion          string          `json:"kernel_version"`
 	CertificateFingerprint string          `json:"certificate_fingerprint"`
@@ -151,6 +152,7 @@ type ACLRule struct {
 	Source          string `json:"source,omitempty"`
 	Destination     string `json:"destination,omitempty"`
 	Protocol        string `json:"protocol,omitempty"`
+	SourcePort      string `json:"source_port,omitempty"`
 	DestinationPort string `json:"destination_port,omitempty"`
 }
 

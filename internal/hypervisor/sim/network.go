@@ -47,3 +47,8 @@ func (h *Host) networkNames() []string {
 func (d *driver) SetFloating(ctx context.Context, id string, n model.VMNetwork) error {
 	return d.host.onVM(ctx, "SetFloating", id, func(v *vm) { v.spec.Networks = append([]model.VMNetwork{n}, v.spec.Networks[1:]...) })
 }
+
+// SetSources implements hypervisor.Firewall.
+func (d *driver) SetSources(ctx context.Context, id string, networks []model.VMNetwork) error {
+	return d.host.onVM(ctx, "SetSources", id, func(v *vm) { v.spec.Networks = networks })
+}

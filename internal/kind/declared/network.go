@@ -19,12 +19,13 @@ func (p *planner) protect() {
 	if o := p.kind.spec.Overlay; o != nil {
 		overlay = firewall.New(*p.View, o.Port)
 	}
+	sources := firewall.Restrict(*p.View)
 	for _, n := range p.All.Where(hasAddress) {
 		r := p.roleOf(n)
 		if _, known := byRole[r]; !known && !slices.Contains(r.Ports, allPorts) {
 			byRole[r] = firewall.Admit(*p.View, r.openPorts())
 		}
-		overlay.ProtectWith(&n.State, byRole[r])
+		overlay.ProtectWith(&n.State, byRole[r].And(sources))
 	}
 }
 

@@ -2,7 +2,7 @@
 // neither routes their packets to its containers and services nor accepts their VXLAN packets.
 // Published ports stay reachable. The rules trust source addresses, so they rely on the host's
 // filters. They also keep packets for unused internal addresses from leaving the cluster.
-// Admit closes the ports that only the cluster itself needs.
+// Admit closes the ports that only the cluster itself needs, and Restrict closes all to those that the owner has not allowed.
 //
 // The package is pure: it creates steps of plans.
 package firewall
@@ -149,10 +149,7 @@ func (r Rules) ProtectWith(n *nodestate.State, ports Admission) {
 	if len(n.Plan.Steps) == 0 || !n.Address().IsValid() {
 		return
 	}
-	if !n.Node.VM.Networks[0].Filtered {
-		r = nil
-	}
-	if r = append(slices.Clip(r), ports.rulesFor(n.Node.VM)...); len(r) == 0 {
+	if r = r.forNode(n, ports); len(r) == 0 {
 		return
 	}
 
@@ -167,13 +164,43 @@ func (r Rules) ProtectWith(n *nodestate.State, ports Admission) {
 	for _, w := range n.Node.VM.Networks {
 		argv = append(argv, w.IPAddress)
 	}
-	n.Prepend(plan.Step{ID: Step, Title: stepTitle, Command: &plan.Command{Argv: argv, Stdin: r.keepSetType(n.Told(Step))}})
+	n.Prepend(plan.Step{ID: Step, Title: stepTitle, Command: &plan.Command{Argv: argv, Stdin: r}})
+}
+
+func (r Rules) forNode(n *nodestate.State, ports Admission) Rules {
+	if !n.Node.VM.Networks[0].Filtered {
+		r = nil
+	}
+
+	r = append(slices.Clip(r), ports.rulesFor(n.Node.VM)...)
+	return r.withoutOldSources(n.Told(Step)).keepSetType(n.Told(Step))
+}
+
+// Refresh changes only the rules of a node that keeps its plan while it leaves. It must still accept its successor.
+func (r Rules) Refresh(n *nodestate.State, ports Admission, d *kind.Decision) {
+	if len(n.Plan.Steps) > 0 || !n.Address().IsValid() || !n.ToldTo(Step) {
+		return
+	}
+	if r = r.forNode(n, ports); bytes.Equal(r, rulesOf(n.Told(Step))) {
+		return
+	}
+
+	p := *n.Node.Plan
+	p.Steps = slices.Clone(p.Steps)
+	step := &p.Steps[slices.IndexFunc(p.Steps, func(s plan.Step) bool { return s.ID == Step })]
+	step.Command = new(*step.Command)
+	step.Command.Stdin = r
+
+	if d.Apply == nil {
+		d.Apply = map[string]plan.Plan{}
+	}
+	d.Apply[n.Node.VM.ID] = p
 }
 
 // keepSetType returns the rules with releasedSetType if the node's last step had it, so that the node
 // does not repeat the step.
 func (r Rules) keepSetType(told *plan.Step) Rules {
-	if told == nil || told.Command == nil || !bytes.Contains(told.Command.Stdin, []byte(releasedSetType)) {
+	if !bytes.Contains(rulesOf(told), []byte(releasedSetType)) {
 		return r
 	}
 	return bytes.ReplaceAll(r, []byte(setType), []byte(releasedSetType))

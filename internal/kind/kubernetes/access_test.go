@@ -15,9 +15,9 @@ import (
 func older(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(&model.Cluster{Meta: model.Meta{Name: "demo"}, WorkerCount: 2})
-	w.View.Cluster.Hardened = false
+	w.View.Cluster.Hardened, w.View.Cluster.Benchmark = false, ""
 	for _, n := range w.View.Nodes {
-		n.VM.Hardened = false
+		n.VM.Hardened, n.VM.Benchmark = false, ""
 	}
 	if err := w.RunAll(); err != nil {
 		t.Fatal(err)

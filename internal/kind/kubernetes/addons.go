@@ -70,12 +70,15 @@ func (in installer) certificate(a model.ClusterAddOn, c model.AddOnCertificate) 
 
 // verifiedKubelets returns the nodes whose kubelets need a server certificate from the cluster's CA.
 func (in installer) verifiedKubelets() nodeList {
-	for _, a := range in.view.Cluster.AddOns {
-		if offered := in.view.Image.AddOn(a.Name); offered != nil && offered.KubeletCertificates {
-			return slices.DeleteFunc(slices.Clone(in.cluster.All), func(n *node) bool { return n.Spec.Role == RoleEtcd || !n.Address().IsValid() })
-		}
+	verifies := func(a model.ClusterAddOn) bool {
+		offered := in.view.Image.AddOn(a.Name)
+		return offered != nil && offered.KubeletCertificates
 	}
-	return nil
+	if c := in.view.Cluster; c.Benchmark == "" && !slices.ContainsFunc(c.AddOns, verifies) {
+		return nil
+	}
+
+	return in.cluster.All.Where(func(n *node) bool { return n.Spec.Role != RoleEtcd && n.Address().IsValid() })
 }
 
 // kubeletServerCertificate is lasting, because the kubelet keeps it when the add-on is disabled.

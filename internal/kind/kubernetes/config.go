@@ -259,8 +259,9 @@ func initConfig(c *model.Cluster, img images, node *model.VM, address, endpoint 
 		cluster.Scheduler.ExtraArgs = append(cluster.Scheduler.ExtraArgs, alone)
 	}
 	if node.Hardened {
-		cluster.APIServer = hardenedAPIServer()
+		cluster.APIServer = hardenedAPIServer(node)
 	}
+	cluster.follow(node)
 	if hasEtcdNodes(c) {
 		cluster.Etcd.External = &externalEtcd{Endpoints: servers, CAFile: pkiDir + "/etcd/ca.crt",
 			CertFile: pkiDir + "/apiserver-etcd-client.crt", KeyFile: pkiDir + "/apiserver-etcd-client.key"}

@@ -31,7 +31,7 @@ func (Kind) Decide(v kind.View) kind.Decision {
 	var egress []model.Condition
 	d := s.Cluster.Decide(requests, func(d *kind.Decision) {
 		if !s.store.waitsForCredentials() {
-			egress, d.AddOns = s.setPlans(img, system)
+			egress, d.AddOns = s.setPlans(d, img, system)
 			keys.extendPlans(d)
 			lifecycle.CheckWorkloads(s.Cluster, d, append([]string{"env", asAdmin}, shell(workloadsScript)...))
 		}
@@ -76,7 +76,7 @@ func newSituation(v *kind.View) *situation {
 
 // setPlans sets the plans of all nodes, and returns what they show about outbound access and
 // add-ons. The order matters, because later parts extend the plans.
-func (s *situation) setPlans(img images, system *system) ([]model.Condition, map[string]kind.AddOnStatus) {
+func (s *situation) setPlans(d *kind.Decision, img images, system *system) ([]model.Condition, map[string]kind.AddOnStatus) {
 	v := s.View
 	etcdPlanner{s.etcd}.setPlans()
 	newWorkerPlanner(s).setPlans()
@@ -84,17 +84,29 @@ func (s *situation) setPlans(img images, system *system) ([]model.Condition, map
 	s.restore.extendWorkerPlans(s.network.installed)
 	appendMarks(s.Cluster)
 	egress := rollOut(s.Cluster)
-	rules := firewall.New(*v, flannelPort, serviceAddress(v.Cluster, apiServiceIndex), serviceAddress(v.Cluster, dnsServiceIndex))
-	if !hasFlannel(v.Cluster) {
-		rules = rules.WithCommonOverlays()
-	}
-	for _, n := range s.InCharge(s.Control, s.All) {
-		rules.Protect(&n.State)
-	}
+	s.protect(d)
 	addOns := s.addOns.extendPlans()
 	appendBackupSteps(v.Cluster, s.Control.Nodes)
 	s.Mend(func(n *node) *lifecycle.Remedy { return remedy(v, n) })
 	s.tendEtcd()
 	appendUpgradeCheck(s.Cluster)
 	return egress, addOns
+}
+
+// protect gives the nodes their firewall. Dedicated etcd nodes have no pods, and so only the allowed sources.
+func (s *situation) protect(d *kind.Decision) {
+	c := s.View.Cluster
+	rules := firewall.New(*s.View, flannelPort, serviceAddress(c, apiServiceIndex), serviceAddress(c, dnsServiceIndex))
+	if !hasFlannel(c) {
+		rules = rules.WithCommonOverlays()
+	}
+
+	sources := firewall.Restrict(*s.View)
+	for _, n := range s.InCharge(s.Control, s.All) {
+		rules.ProtectWith(&n.State, sources)
+		rules.Refresh(&n.State, sources, d)
+	}
+	for _, n := range s.Service.Nodes {
+		firewall.Rules{}.ProtectWith(&n.State, sources)
+	}
 }

@@ -38,19 +38,16 @@ func hardened(v *kind.View) bool {
 	return v.Cluster.Hardened && !slices.ContainsFunc(v.Nodes, func(n kind.Node) bool { return n.VM.Role == RoleMaster && !n.VM.Hardened })
 }
 
-func hardenedAPIServer() component {
+func hardenedAPIServer(node *model.VM) component {
 	return component{
-		ExtraArgs: []argument{
+		ExtraArgs: slices.Concat([]argument{
 			{"authentication-config", authenticationFile},
 			{"admission-control-config-file", admissionFile},
 			{"encryption-provider-config", encryptionFile},
 			{"encryption-provider-config-automatic-reload", "true"},
 			{"audit-policy-file", auditPolicyFile},
 			{"audit-log-path", auditLogDir + "/audit.log"},
-			{"audit-log-maxsize", "50"}, // megabytes
-			{"audit-log-maxbackup", "20"},
-			{"audit-log-compress", "true"},
-		},
+		}, auditLogLimits(node), []argument{{"audit-log-compress", "true"}}),
 		ExtraVolumes: []volume{
 			{Name: "configuration", HostPath: apiServerDir, MountPath: apiServerDir, PathType: "Directory", ReadOnly: true},
 			{Name: "audit-log", HostPath: auditLogDir, MountPath: auditLogDir, PathType: "DirectoryOrCreate"},

@@ -28,7 +28,7 @@
 // chooses it, and decides about repair and removal from what software.go says about the nodes.
 //
 // For users' credentials, see access.go. For Pod Security, the audit log and the encryption of
-// secrets, see hardening.go. For users' settings, see settings.go.
+// secrets, see hardening.go, and for the CIS benchmark, benchmark.go. For users' settings, see settings.go.
 //
 // A cluster is READY when every node is Ready and can use the cluster's DNS, which requires
 // kube-proxy and the pod network. For a cluster without flannel, see ownnetwork.go.
@@ -94,7 +94,7 @@ func (Kind) Flavors() []model.FlavorCreateSpec { return nodespec.Flavors() }
 // Default fills in omitted fields. The caller has already set the version to that of the image.
 func (Kind) Default(c *model.Cluster) {
 	nodespec.Default(c)
-	c.Hardened = true
+	c.Hardened, c.Benchmark = true, model.BenchmarkFull
 	c.Settings = kubesettings.Chosen(c.Settings) // so that a warm cluster fits a request that spells out a default
 	if c.PodCIDR == "" {
 		c.PodCIDR = c.ExtendedProperties[propertyContainerNetwork]

@@ -62,7 +62,7 @@ func (p *masterPlanner) planOf(n *node, mayJoin bool, leaving nodeList) plan.Pla
 	if p.store.external {
 		out.Steps = append(out.Steps, serversStep(n.Address(), p.store.serversOf(n, p.Control.Nodes)))
 	}
-	out.Steps = append(out.Steps, p.system.installStep(n)...)
+	out.Steps = slices.Concat(out.Steps, p.system.installStep(n), protectFilesStep(p.View.Cluster))
 	if n == p.Control.Leader {
 		// An agent without lanes must do these before the final checks, which need a DNS server
 		// that may be missing, or on a node that is gone.
@@ -92,7 +92,8 @@ func (p *masterPlanner) founderSteps(n *node) []plan.Step {
 func (p *masterPlanner) joinSteps(n *node, mayJoin bool) []plan.Step {
 	steps := kubeletSteps(mustJSON(newKubeletConfiguration(p.View.Cluster)), n, registrationFlags(nil, p.taints()))
 	external := p.store.external
-	if admitted := n.ToldTo(stepAPI) || mayJoin || external && founderElects(p.Cluster); !admitted {
+	hasTurn := mayJoin || external && founderElects(p.Cluster)
+	if admitted := n.ToldTo(stepAPI) || hasTurn && !awaitsCertificates(p.Cluster, n); !admitted {
 		return steps
 	}
 	if p.joinsOlderNodes(n) {

@@ -75,7 +75,8 @@ func (w *World) Create(spec kind.NodeSpec) {
 	w.created++
 	w.View.Nodes = append(w.View.Nodes, kind.Node{Image: w.View.Image, VM: &model.VM{
 		Meta: model.Meta{ID: "vm-" + spec.Name, Name: spec.Name}, State: model.VMCreating, SourceImageID: w.View.Cluster.ImageID,
-		Flavor: spec.Flavor, Role: spec.Role, Pool: spec.Pool, Number: spec.Number, Host: "host-1", Hardened: w.View.Cluster.Hardened,
+		Flavor: spec.Flavor, Role: spec.Role, Pool: spec.Pool, Number: spec.Number, Host: "host-1",
+		Hardened: w.View.Cluster.Hardened, Benchmark: w.View.Cluster.Benchmark,
 		Networks: []model.VMNetwork{{IPAddress: address.String()}},
 	}})
 }

@@ -13,3 +13,4 @@ export { ChangePool } from "./clusters/ChangePool";
 export { UpdateCluster } from "./clusters/Update";
 export { Logins } from "./clusters/Logins";
 export { Keys } from "./clusters/Keys";
+export { AllowedSources } from "./vms/AllowedSources";

@@ -20,3 +20,4 @@ export const ChangePool = lazy(async () => ({ default: (await load()).ChangePool
 export const UpdateCluster = lazy(async () => ({ default: (await load()).UpdateCluster }));
 export const Logins = lazy(async () => ({ default: (await load()).Logins }));
 export const Keys = lazy(async () => ({ default: (await load()).Keys }));
+export const AllowedSources = lazy(async () => ({ default: (await load()).AllowedSources }));

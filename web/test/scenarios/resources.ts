@@ -26,6 +26,9 @@ export default [
       await act(page, "Create VM", { Name: "scratch", Image: "debian", Flavor: "medium" });
       await seeState(page, "Running");
 
+      await act(page, "Firewall", { "Allowed sources": "10.1.0.0/16" });
+      await see(card(page, "Details"), "10.1.0.0/16");
+
       await link(tabs(page), "Console").click();
       await see(page, "Connected to");
       await page.keyboard.type("hello there");

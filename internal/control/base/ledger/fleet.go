@@ -108,7 +108,7 @@ func (l *Ledger) readHost(id string) {
 		Silent: h.Unreachable() != nil, Formats: ImageFormats(l.drivers, h), Datastores: l.Datastores(h),
 		Machines: h.Facts.Machines, LargestVM: h.Facts.LargestVM, DedicatedTo: u.DedicatedTo, Occupant: u.Occupant,
 		SharedKernel: h.Facts.Isolation != model.IsolationVM, RunsServer: CheckServers(l.Store, h) != nil,
-		Sizes: h.Facts.Sizes, SizesUsed: u.Sizes, Quota: h.Facts.CapacityIsQuota, MaxVMs: h.Facts.MaxVMs, Unsupported: h.Facts.Unsupported,
+		Sizes: h.Facts.Sizes, SizesUsed: u.Sizes, Quota: h.Facts.CapacityIsQuota, MaxVMs: h.Facts.MaxVMs, Unsupported: h.Facts.Missing(),
 		TenantIsRoot: h.Facts.TenantIsRoot, UsedBy: h.UsedBy, Devices: h.Facts.Devices, DevicesUsed: u.Devices,
 	}
 	if limit, ok := h.Facts.Limits[InotifyLimit]; ok {

@@ -55,6 +55,9 @@ func changeable(object any) []any {
 		return []any{o.ID, o.Disabled, o.Password.Salt}
 	case *model.VM:
 		values := withSwitch(o.DeletionProtection, o.ID, o.Flavor, o.Tags, o.Metadata, o.AttachedDisks, o.AttachedISOs, o.RoleBindings)
+		if o.AllowedSources != "" {
+			values = append(values, o.AllowedSources)
+		}
 		return withSchedule(o.BackupSchedule, values)
 	case *model.WarmPool:
 		return []any{o.ID, o.Size}

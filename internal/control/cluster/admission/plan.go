@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/firewalls"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
@@ -108,6 +109,11 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 	}
 	if err := chooseSettings(cl, kind.Describe(r.kind), spec, backup); err != nil {
 		return err
+	}
+	if spec.BackupID == "" { // the sources of a backup may name objects that are gone
+		if err := firewalls.Check(r.Store, cl.ProjectID, cl.AllowedSources, ""); err != nil {
+			return err
+		}
 	}
 	if err := r.chooseEgress(spec); err != nil {
 		return err

@@ -308,7 +308,8 @@ func (r *Request) newVMs(places []placement.Placement) []*model.VM {
 			Meta: r.NewMeta("vm", n.Name), State: model.VMCreating, Flavor: n.Flavor, Cost: r.costs[i].Lines(),
 			ProjectID: r.project.ID, SourceImageID: r.image.ID,
 			Host:      host.Title(),
-			ClusterID: r.cluster.ID, Role: n.Role, Pool: n.Pool, Number: n.Number, Workload: n.Workload, Hardened: r.cluster.Hardened,
+			ClusterID: r.cluster.ID, Role: n.Role, Pool: n.Pool, Number: n.Number, Workload: n.Workload,
+			Hardened: r.cluster.Hardened, Benchmark: r.cluster.Benchmark,
 			DataDisk: model.NodeDataDisk(n.DataDisk), Solo: r.solo != nil,
 			AttachedDisks: []model.AttachedDisk{{
 				ID: tasks.NewID(), Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: n.DiskFlavor,

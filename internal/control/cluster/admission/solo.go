@@ -55,7 +55,7 @@ func (c *Planner) AddSolo(ctx context.Context, w tasks.Writer, p *model.Project,
 	err := c.Ledger.Place(ctx, wanted, func(places []placement.Placement) error {
 		return w.UpdateLedgers(ctx, func(tx *store.Tx) error {
 			v = r.newVMs(places)[0]
-			v.ClusterID, v.Tags, v.Hardened = "", nil, false
+			v.ClusterID, v.Tags, v.Hardened, v.Benchmark = "", nil, false, ""
 			if err := reserveSolo(tx, r, v, places); err != nil {
 				return err
 			}

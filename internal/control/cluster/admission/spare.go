@@ -85,7 +85,7 @@ func (o SpareOrder) Add(ctx context.Context, w tasks.Writer, existing []*model.V
 		return w.UpdateLedgers(ctx, func(tx *store.Tx) error {
 			v := r.newVMs(places)[0]
 			v.Name, v.Spare = "spare-"+strings.ToLower(rand.Text()[:6]), true
-			v.ClusterID, v.Tags, v.Hardened, v.Cost = "", nil, false, []model.QuotaLineItem{}
+			v.ClusterID, v.Tags, v.Hardened, v.Benchmark, v.Cost = "", nil, false, "", []model.QuotaLineItem{}
 			if err := o.reserve(tx, v, places); err != nil {
 				return err
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/firewalls"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -106,6 +107,7 @@ func (r *Reconciler) Watch(w *reconcile.Waker) {
 		}
 	})
 	deployment.WakeClustersOnOutbound(w)
+	firewalls.WakeClusters(w, r.Store)
 }
 
 // Reconcile carries out what the cluster's kind decides.

@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
 	"github.com/pleiad/pleiad/internal/control/cluster/nodefacts"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/firewalls"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -54,7 +55,10 @@ func Passwords(r store.Reader, clusterID string) ([]string, error) {
 // nodes of the cluster's provider, and the clusters that use its own service nodes.
 func (c *Core) View(cl *model.Cluster) (kind.View, error) {
 	v, err := c.partialView(cl, func(*model.VM) bool { return true })
-	if err != nil || cl.ProviderID == "" {
+	if err != nil {
+		return v, err
+	}
+	if v.Sources, err = firewalls.OfCluster(c.Store, cl); err != nil || cl.ProviderID == "" {
 		return v, err
 	}
 	other, err := store.Clusters.Get(c.Store, cl.ProviderID)

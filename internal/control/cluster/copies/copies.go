@@ -27,8 +27,9 @@ type Outbound struct {
 func Record(r store.Reader, cl *model.Cluster) (*model.ClusterOriginal, Outbound) {
 	o := &model.ClusterOriginal{
 		ImageID: cl.ImageID, ImageName: imageName(r, cl.ImageID), ControlPlane: cl.ControlPlane, Service: cl.Service,
-		ProviderID: cl.ProviderID, AntiAffinity: cl.AntiAffinity, Hardened: cl.Hardened, ClusterOptions: cl.ClusterOptions,
-		SubnetID: cl.SubnetID, SubnetName: subnetName(r, cl.SubnetID), AdditionalSubnetIDs: cl.AdditionalSubnetIDs,
+		ProviderID: cl.ProviderID, AntiAffinity: cl.AntiAffinity, Hardened: cl.Hardened, Benchmark: cl.Benchmark,
+		ClusterOptions: cl.ClusterOptions,
+		SubnetID:       cl.SubnetID, SubnetName: subnetName(r, cl.SubnetID), AdditionalSubnetIDs: cl.AdditionalSubnetIDs,
 		BackupSchedule: cl.BackupSchedule, FormerRetentionMinutes: cl.FormerRetentionMinutes,
 	}
 	o.ControlPlane.Numbers, o.Service.Numbers = nil, nil

@@ -79,6 +79,7 @@ func (c *comparison) controlPlane(k model.ClusterKind, cl *model.Cluster) {
 	c.add("etcd of cluster", c.clusterName(o.ProviderID), c.clusterName(cl.ProviderID))
 	c.add("workloads on the control plane", onOff(c.Backup.Converged), onOff(cl.Converged))
 	c.add("hardened", onOff(o.Hardened), onOff(cl.Hardened))
+	c.add("tokens of pods expire after an hour", onOff(o.Benchmark == model.BenchmarkFull), onOff(cl.Benchmark == model.BenchmarkFull))
 }
 
 func (c *comparison) outbound(cl *model.Cluster) {

@@ -66,6 +66,7 @@ func (q *request) beginNewVM(ctx context.Context, hosts []string) error {
 	spec := model.VMCreateSpec{
 		Name: cmp.Or(q.spec.Name, saved.Name), Flavor: saved.Flavor, SourceImageID: saved.SourceImageID,
 		Tags: saved.Tags, Metadata: saved.Metadata, Environment: saved.Environment, Affinities: q.spec.Affinities,
+		AllowedSources: saved.AllowedSources,
 	}
 
 	for _, d := range saved.AttachedDisks {

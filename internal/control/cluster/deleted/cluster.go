@@ -56,7 +56,8 @@ func (r request) successor(from source) (*model.Cluster, error) {
 
 	cl := &model.Cluster{
 		Meta: r.NewMeta("cluster", r.name), Type: was.Type, State: model.ClusterCreating, ProjectID: r.project.ID,
-		ImageID: image.ID, Version: was.Version, Converged: was.Converged, Hardened: was.Hardened, AntiAffinity: was.AntiAffinity,
+		ImageID: image.ID, Version: was.Version, Converged: was.Converged, AntiAffinity: was.AntiAffinity,
+		Hardened: was.Hardened, Benchmark: was.Benchmark,
 		ControlPlane: was.ControlPlane, Service: was.Service, ProviderID: was.ProviderID,
 		Pools: slices.Clone(was.Pools), WorkerCount: was.WorkerCount, DiskSizeGB: was.DiskSizeGB, DataDiskGB: was.DataDiskGB,
 		ClusterOptions: was.ClusterOptions, Settings: was.Settings, Logins: was.Logins, Keys: was.Keys, BackupSchedule: was.BackupSchedule,

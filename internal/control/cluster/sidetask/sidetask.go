@@ -112,7 +112,8 @@ func (f Follower) Watch(w *reconcile.Waker) {
 }
 
 func (f Follower) follows(t *model.Task) bool {
-	return !t.State.Finished() && slices.ContainsFunc(t.Steps, func(s model.Step) bool { return s.Operation == f.Step && !s.State.Finished() })
+	isOpen := func(s model.Step) bool { return s.Operation == f.Step && !s.State.Finished() }
+	return t.Entity.Kind == "cluster" && !t.State.Finished() && slices.ContainsFunc(t.Steps, isOpen)
 }
 
 // Reconcile implements reconcile.Noun.

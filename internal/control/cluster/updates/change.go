@@ -21,6 +21,8 @@ type change struct {
 	// rolling and disks describe the differences. The first must reach the nodes one at a time.
 	rolling, disks []string
 	grows          bool
+	// setsSources is also set if they stay as they are, so that a repeated request waits for the nodes too.
+	setsSources bool
 	// previousPools are the pools whose labels, taints or settings change.
 	previousPools []model.Pool
 	// accounts are all that the cluster has afterwards, and newAccounts those that get a password.
@@ -30,6 +32,7 @@ type change struct {
 // newChange applies a request to a copy of a cluster. The kind has yet to validate the result.
 func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateSpec) (c *change, err error) {
 	c = &change{kind: k, before: cl, after: cl.Clone()}
+	c.setsSources = spec.AllowedSources != nil && *spec.AllowedSources+cl.AllowedSources != ""
 	return c, cmp.Or(
 		c.setSettings(spec.Settings),
 		c.setPools(spec.Pools),

@@ -9,6 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/cluster/sidetask"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
+	"github.com/pleiad/pleiad/internal/control/infra/firewalls"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -35,6 +36,11 @@ func (u Updater) Start(ctx context.Context, w tasks.Writer, id string, spec mode
 	planned, err := u.plan(u.Store, id, spec)
 	if err != nil {
 		return nil, err
+	}
+	if planned.setsSources {
+		if err := u.RequireUpgraded(ctx, "would ignore allowed sources"); err != nil {
+			return nil, err
+		}
 	}
 	if len(planned.rolling) > 0 {
 		if err := u.checkNodes(ctx, planned.after); err != nil {
@@ -85,6 +91,9 @@ func (u Updater) plan(r store.Reader, id string, spec model.ClusterUpdateSpec) (
 	if err := c.setOutbound(r, spec); err != nil {
 		return nil, err
 	}
+	if err := firewalls.Check(u.Store, cl.ProjectID, c.after.AllowedSources, cl.AllowedSources); err != nil {
+		return nil, err
+	}
 	if err := k.Validate(c.after, img.Node); err != nil || len(c.rolling) == 0 {
 		return c, err
 	}
@@ -125,6 +134,8 @@ func (u Updater) newTask(c *change) (task *model.Task, err error) {
 		task = u.NewTask(model.OpUpdateCluster, entity, kind.StepUpdateNodes)
 	case c.grows:
 		task = u.NewTask(model.OpGrowDataDisks, entity, stepGrow)
+	case c.setsSources:
+		task = u.NewTask(model.OpSetAllowedSources, entity, model.OpSetAllowedSources)
 	default:
 		task = u.CompletedTask(model.OpUpdateCluster, entity)
 		task.Steps[0].Warnings = pendingWarnings(c.before)

@@ -125,12 +125,18 @@ func updateVM(v View, vm *model.VM, want *manifest.VM, changed manifest.Differen
 	}
 	return cmp.Or(
 		protection(want.DeletionProtection, changed),
+		allowedSources(want.AllowedSources).removing(changed.In("allowedSources")),
 		dataSchedule(want.BackupSchedule, changed),
 		post("/set_metadata", model.VMMetadata{Metadata: want.Metadata}).says("set the metadata").removing(changed.In("metadata")),
 		resize.removing(changed.In("flavor")),
 		changeDisks(v, vm, want, changed),
 		changePower(vm, want.Power).removing(changed.In("power")),
 	), nil
+}
+
+func allowedSources(list *string) *Operation {
+	spec := model.AllowedSourcesSpec{AllowedSources: *cmp.Or(list, new(string))}
+	return post("/set_allowed_sources", spec).says("set the allowed sources")
 }
 
 func changeDisks(v View, vm *model.VM, want *manifest.VM, changed manifest.Differences) *Operation {

@@ -75,6 +75,9 @@ func targetsOf(r store.Reader, v *model.VM, source *model.Host) (map[cost][]stri
 func NeedsOf(r store.Reader, v *model.VM) (placement.Node, error) {
 	node := placement.Node{Name: v.Name, Resources: v.Reserved, Tags: []string{model.UsageCloud}, NotHosts: []string{v.HostID}}
 	node.Needs = []model.Capability{model.CapabilityStandaloneVMs, model.CapabilityVMMoves}
+	if v.AllowedSources != "" {
+		node.Needs = append(node.Needs, model.CapabilityAllowedSources)
+	}
 	for _, n := range v.Networks {
 		subnet, err := store.Lookup(r, store.Subnets, n.SubnetID, model.CodeNetworkNotFound)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/firewalls"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/input/userdata"
@@ -93,6 +94,9 @@ func (r *request) plan(projectID string, spec model.VMCreateSpec) error {
 		Name: spec.Name, Resources: quota.Capacity(r.cost), Devices: r.vm.Devices, Tags: []string{model.UsageCloud},
 		Image: placement.Image{ID: image.ID, Formats: image.Formats}, Needs: []model.Capability{model.CapabilityStandaloneVMs},
 	}
+	if err := r.restrict(strings.TrimSpace(spec.AllowedSources)); err != nil {
+		return err
+	}
 	for _, disk := range r.vm.OwnDisks() {
 		r.node.OtherDisks += int64(disk.CapacityGB) << 30
 	}
@@ -112,6 +116,19 @@ func (r *request) plan(projectID string, spec model.VMCreateSpec) error {
 	// The transaction checks the quota again. This check comes first so that a tenant over
 	// quota is not told about the operator's hosts.
 	return ledger.CheckQuota(p, r.cost)
+}
+
+// restrict gives the VM its allowed sources. Those of a backup may name objects that are gone.
+func (r *request) restrict(sources string) error {
+	if sources == "" {
+		return nil
+	}
+
+	r.vm.AllowedSources, r.node.Needs = sources, append(r.node.Needs, model.CapabilityAllowedSources)
+	if r.loads {
+		return nil
+	}
+	return firewalls.Check(r.Store, r.vm.ProjectID, sources, "")
 }
 
 // image returns the VM's image, which must still be usable when the VM is stored. A VM from a backup needs none.
@@ -325,6 +342,9 @@ func (r *request) reserve(tx *store.Tx, places []placement.Placement) error {
 		}
 		v.Networks[i].IPAddress = addresses[0].String()
 		v.Networks[i].ProposeMAC(ledger.MAC(addresses[0]))
+	}
+	if v.Networks, err = firewalls.Networks(r.Store, v); err != nil {
+		return err
 	}
 	return errors.Join(store.VMs.Put(tx, v), store.Projects.Put(tx, p))
 }

@@ -1,4 +1,4 @@
-import { Monitor, Play, Plus, RotateCw, Scaling, Square } from "lucide-preact";
+import { Monitor, Play, Plus, RotateCw, Scaling, ShieldCheck, Square } from "lucide-preact";
 import { api, on, type Schema } from "../../api/client";
 import { can } from "../../api/collection";
 import { disks, images, vms, type VM } from "../../api/store";
@@ -31,7 +31,7 @@ import { ProblemNotice } from "../../ui/Notice";
 import { Facts, Page, Tabs } from "../../ui/Page";
 import { canEnter, nodeActions } from "../clusters/nodes";
 import { CreateVM, ResizeVM } from "./forms";
-import { Contents } from "../later";
+import { AllowedSources, Contents } from "../later";
 
 const Console = lazy(() => import("./Console"));
 const NodeLogs = lazy(() => import("./NodeLogs"));
@@ -129,6 +129,12 @@ function vmActions(vm: VM): Action[] {
       when: is("STOPPED") || is("STARTED"),
       run: () => openDialog(<ResizeVM vm={vm} />),
     },
+    {
+      label: t.vm.firewall,
+      icon: ShieldCheck,
+      when: !vm.solo && (is("STOPPED") || is("STARTED")),
+      run: () => openDialog(<AllowedSources vm={vm} />),
+    },
     protectAction(vm, "vms"),
     deleteAction(vm, t.vm.deleteHelp, (api) => api.DELETE("/v1/vms/{id}", on(vm)), {
       blocker: deleteBlocker(vm),
@@ -159,6 +165,7 @@ function Summary({ vm }: { vm: VM }) {
             [t.vm.power, vmState(vm) !== vm.state && term(vm.state)],
             [t.field.flavor, vm.flavor],
             [t.field.size, vm.size],
+            [t.vm.sources, vm.allowedSources],
             [t.field.image, linkTo(images, vm.sourceImageId)],
             [
               t.disk.title,

@@ -1,0 +1,13 @@
+// Code generated from internal/model by `make docs`. DO NOT EDIT.
+
+package types
+
+// Benchmark says how much of the CIS benchmark for Kubernetes a node follows. It is empty for the nodes of v0.6.0 and earlier.
+type Benchmark string
+
+// How much of the benchmark a node follows.
+const (
+	// BenchmarkHarmless leaves out what can stop a workload.
+	BenchmarkHarmless Benchmark = "harmless"
+	BenchmarkFull     Benchmark = "full"
+)

@@ -1,0 +1,19 @@
+package model
+
+// Benchmark says how much of the CIS benchmark for Kubernetes a node follows. It is empty for the nodes of v0.6.0 and earlier.
+type Benchmark string
+
+// How much of the benchmark a node follows.
+const (
+	// BenchmarkHarmless leaves out what can stop a workload.
+	BenchmarkHarmless Benchmark = "harmless"
+	BenchmarkFull     Benchmark = "full"
+)
+
+// Upgraded returns what a cluster follows after an upgrade, for which its owner may have asked to harden it.
+func (b Benchmark) Upgraded(harden bool) Benchmark {
+	if harden || b == BenchmarkFull {
+		return BenchmarkFull
+	}
+	return BenchmarkHarmless
+}
