@@ -71,7 +71,7 @@ func (k *kindTrial) rotateKeys(t *testing.T) {
 // refusesCredential gives the client its former certificate, if it has one, and then a new one.
 func (k *kindTrial) refusesCredential(t *testing.T, stale, files string) {
 	t.Helper()
-	if _, err := os.Stat(filepath.Join(stale, "cert.pem")); err != nil || !k.client.has("write.sh") {
+	if !k.kind.Has(model.FeatureCertificates) || !k.client.has("write.sh") {
 		return
 	}
 
