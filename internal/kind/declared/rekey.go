@@ -53,13 +53,18 @@ func (p *planner) rekey(d *kind.Decision) {
 	}
 
 	hasScript := func(n *node) bool { return p.roleOf(n).Rekey != nil }
+	isWorker := func(n *node) bool { return n.Spec.Pool != "" && n.Spec.Pool != model.ServiceGroup }
 	round := lifecycle.Round{
 		Version: p.View.Cluster.Keys.Version(), Steps: []string{stepRekey, stepRekeyed},
 		Started: mayHaveStarted, Prepared: p.hasPresentFiles, Work: p.rekeySteps,
 	}
 
 	k := lifecycle.NewRekeying(p.Cluster)
-	round.Nodes, round.Interrupts = p.Wanted.Where(hasScript), true
+
+	// Where software accepts only one key, a worker cannot serve with the new one before its control plane has it.
+	round.Nodes, round.Interrupts = p.Wanted.Where(func(n *node) bool { return hasScript(n) && !isWorker(n) }), true
+	k.Run(round)
+	round.Nodes = p.Wanted.Where(func(n *node) bool { return hasScript(n) && isWorker(n) })
 	k.Run(round)
 	round.Nodes, round.Interrupts = p.Wanted.Where(func(n *node) bool { return !hasScript(n) }), false
 	k.Run(round)
