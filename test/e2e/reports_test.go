@@ -46,8 +46,11 @@ func replayInKubernetes(t *testing.T, b *box) {
 	b.awaitHealthy(t, "demo", 2)
 
 	for _, c := range []struct{ script, proof string }{
-		{"ip link delete flannel.1", "ip route show dev flannel.1"}, // flannel-io/flannel#869
-		{"nft flush ruleset", "nft list table inet pleiad"},         // flannel-io/flannel#1834
+		{"ip link delete flannel.1", "ip route show dev flannel.1"},   // flannel-io/flannel#869
+		{"rm /run/flannel/subnet.env", "cat /run/flannel/subnet.env"}, // kubernetes/kubernetes#70202
+		{"ip link delete cni0", "ip link show master cni0"},           // flannel-io/flannel#1013
+		{leakAddresses, "test -e " + leases + "/*.254 || echo free"},  // kubernetes/kubernetes#39557
+		{"nft flush ruleset", "nft list table inet pleiad"},           // flannel-io/flannel#1834
 	} {
 		onNode(t, b, "demo", worker, c.script)
 		eventually(t, c.proof+" prints something", 2*time.Minute, func() (bool, string) {
@@ -66,9 +69,24 @@ func replayInKubernetes(t *testing.T, b *box) {
 	system("label namespace kube-system pod-security.kubernetes.io/enforce=restricted") // kubernetes/kubernetes#70952
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "2")
 	runLookup(t, b, "demo", "demo-worker-1")
+
+	// containerd/containerd#10848
+	onNode(t, b, "demo", "demo-worker-1", "systemctl stop containerd; rm -rf /var/lib/containerd || true; systemctl start containerd")
+	awaitCondition(t, b, "demo", noticeWithin, "NodesReady", "False", "images have been deleted")
+	b.run(t, 10*time.Minute, "node", "replace", "demo-worker-1", "--force")
+
 	refuseOlderGatewayAPI(t, b)
 	b.run(t, 5*time.Minute, "cluster", "delete", "demo")
 }
+
+const (
+	leases        = "/var/lib/cni/networks/cbr0"
+	leakAddresses = `. /run/flannel/subnet.env
+for i in $(seq 2 254); do
+  lease=` + leases + `/${FLANNEL_SUBNET%.*}.$i
+  [ -e "$lease" ] || { printf 'gone\r\neth0' >"$lease" && touch -d -1hour "$lease"; }
+done`
+)
 
 // refuseOlderGatewayAPI checks that users who search the manual for the refusal find it.
 func refuseOlderGatewayAPI(t *testing.T, b *box) {
@@ -186,6 +204,9 @@ func replayInSwarm(t *testing.T, b *box) {
 		{"damaged tasks.db", func(t *testing.T, d database) { // moby/moby#34827
 			onNode(t, b, d.name, worker, "systemctl stop docker; shred /var/lib/docker/swarm/worker/tasks.db; systemctl start docker")
 			d.awaitSymptom(t, worker)
+		}},
+		{"empty state.json", func(t *testing.T, d database) { // moby/moby#38004
+			onNode(t, b, d.name, "crew-manager-0", "systemctl stop docker; : >/var/lib/docker/swarm/state.json; systemctl start docker")
 		}},
 		{"expired certificate", func(t *testing.T, d database) { // moby/moby#42660
 			d.repeat(t, "2 nodes", "echo $(docker node ls --quiet | wc -l) nodes") // a former entry would hold up the rotation

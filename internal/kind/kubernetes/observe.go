@@ -26,6 +26,8 @@ const (
 	seenCertificate = "certificate"
 	seenStopped     = "stopped "
 	seenOldRange    = "range"
+	seenWiring      = "wiring"
+	seenNoImages    = "images"
 	seenMissing     = "missing"
 	seenUnannounced = "unannounced"
 )
@@ -43,7 +45,10 @@ func systemPrograms(c *model.Cluster) []string {
 	return []string{"flanneld", "kube-proxy"}
 }
 
-const addressProgram = "keepalived"
+const (
+	addressProgram = "keepalived"
+	causeWiring    = "its pods' network has lost its bridge, its addresses or flannel's file"
+)
 
 // apiFails is the output of apiScript if the API server does not work.
 const apiFails = "fails"
@@ -96,6 +101,10 @@ func (software) Symptoms(n *node) lifecycle.Symptoms {
 		s.Cause = program + " is not running"
 	case self.Has(seenOldRange):
 		s.Cause, s.Permanent = "its pods have addresses of its former range", true
+	case self.Has(seenWiring):
+		s.Cause, s.Permanent = causeWiring, true
+	case self.Has(seenNoImages):
+		s.Cause, s.Permanent = "its container images have been deleted, so no pod can start", true
 	case self.Has(seenStopped + firewall.Unit):
 		s.Cause, s.Permanent = "its firewall has been flushed", true
 	}

@@ -29,6 +29,8 @@ func remedy(v *kind.View, n *node) *lifecycle.Remedy {
 		step.Command.Stdin = slices.Concat(issued.Certificate, issued.Key)
 	case mustRegister(n) && !n.Unhealthy():
 		step.Title, step.Command.Argv = "Register the node again", shell(registerScript)
+	case n.Symptoms.Cause == causeWiring:
+		step.Title, step.Command.Argv = "Mend the pods' network", shell(rewireScript)
 	case n.Look(observeSelf).Has(seenStopped + firewall.Unit):
 		step.Title, step.Command.Argv = "Load the firewall again", []string{"systemctl", "start", firewall.Unit}
 	case n.Did(floating.StepHold):

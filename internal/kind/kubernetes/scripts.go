@@ -29,6 +29,8 @@ var (
 	restartScript string
 	//go:embed scripts/register.sh
 	registerScript string
+	//go:embed scripts/rewire.sh
+	rewireScript string
 	//go:embed scripts/certificate.sh
 	certificateScript string
 	//go:embed scripts/preload.sh

@@ -107,6 +107,16 @@ esac`
 	}
 }
 
+func TestLastWordsBeforeTheNextStart(t *testing.T) {
+	const journal = `case $* in
+*ID=5eb0*) echo "1.5 node systemd[1]: docker.service: Scheduled restart job, restart counter is at 1." ;;
+*UNIT=docker.service) printf 'level=fatal msg="no live-restore"\nlevel=info msg="Starting up"\nlevel=info msg="Loading"\n' ;;
+esac`
+	if got, want := watch(t, map[string]string{"journalctl": journal}), `[{docker 1 false level=fatal msg="no live-restore"}]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestLastWordsHaveNoTimes(t *testing.T) {
 	for line, want := range map[string]string{
 		`2027-01-05 10:00:00.123 UTC [77] FATAL:  lock file is empty`:                               "FATAL:  lock file is empty",

@@ -9,7 +9,7 @@ short=150
 
 # last_words prints the line of a log that most likely says why its program has ended, or else its end.
 last_words() {
-  awk '/(^|[ ])(panic:|fatal error:|FATAL|PANIC|Error:)|"(fatal|panic)"|"command failed"|"Failed to start .* err=/ { cause = $0 }
+  awk '/(^|[ ])(panic:|fatal error:|FATAL|PANIC|Error:)|"(fatal|panic)"|level=(fatal|panic) |"command failed"|"Failed to start .* err=/ { cause = $0 }
     NF { before = last; last = $0 }
     END {
       if (before && length(before last) < 200) last = before "; " last
