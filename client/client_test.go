@@ -359,6 +359,10 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Disks.Protect(ctx, id, true); return err },
 		func() error { _, err := c.Backups.Protect(ctx, id, true); return err },
 		func() error { _, err := c.Projects.SetDefaultProtection(ctx, id, true); return err },
+		func() error { _, err := c.Projects.Rules(ctx, id); return err },
+		func() error { _, err := c.Projects.SetRules(ctx, id, types.ClusterRules{}); return err },
+		func() error { _, err := c.Projects.Usage(ctx, types.UsageQuery{}); return err },
+		func() error { _, err := c.Projects.UsageCSV(ctx, types.UsageQuery{}); return err },
 		func() error {
 			_, err := c.Preview(ctx, func(c *Client) (*types.Task, error) { return c.Disks.Delete(ctx, id) })
 			return err

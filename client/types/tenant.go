@@ -67,6 +67,8 @@ type Project struct {
 	RoleBindings   []RoleBinding   `json:"roleBindings,omitempty"`
 	// Whether new clusters, VMs and disks get deletion protection.
 	DefaultDeletionProtection bool `json:"defaultDeletionProtection,omitempty"`
+	// What the tenant's owner requires of its clusters.
+	Rules ClusterRules `json:"rules,omitzero"`
 	// Limits and usage of the project's resource ticket, by key.
 	Quota *Quota `json:"quota,omitempty"`
 

@@ -14,3 +14,28 @@ type QuotaUse struct {
 	// Only in a preview. It is not subtracted from free.
 	Requested float64 `json:"requested,omitempty"`
 }
+
+// UsageHours is how much of a quota key a project has held in a month.
+type UsageHours struct {
+	// In UTC.
+	Month       string `json:"month"`
+	TenantID    string `json:"tenantId"`
+	TenantName  string `json:"tenantName"`
+	ProjectID   string `json:"projectId"`
+	ProjectName string `json:"projectName"`
+	Key         string `json:"key"`
+	// Values: GB, COUNT.
+	Unit Unit `json:"unit"`
+	// The amount times the hours for which it was held: 4 GB for half an hour are 2.
+	Hours float64 `json:"hours"`
+}
+
+// UsageQuery selects UsageHours. An empty field selects all.
+type UsageQuery struct {
+	TenantID  string `json:"tenantId,omitempty"`
+	ProjectID string `json:"projectId,omitempty"`
+	// From and To are the first and the last month, such as 2027-01.
+	From string `json:"from,omitempty"`
+	To   string `json:"to,omitempty"`
+	Key  string `json:"key,omitempty"`
+}

@@ -33,3 +33,15 @@ func (f fakeOperations) RotateKeys(_ context.Context, id string, spec model.KeyR
 func (f fakeOperations) SetVMSources(_ context.Context, id string, spec model.AllowedSourcesSpec) (*model.Task, error) {
 	return f.record("SetVMSources " + id + " " + spec.AllowedSources)
 }
+
+func (fakeOperations) Rules(context.Context, string) (model.RuleReport, error) {
+	return model.RuleReport{Breaches: []model.RuleBreach{}}, nil
+}
+
+func (f fakeOperations) SetRules(_ context.Context, id string, _ model.ClusterRules) (*model.Task, error) {
+	return f.record("SetRules " + id)
+}
+
+func (fakeOperations) Hours(model.UsageQuery) ([]model.UsageHours, error) {
+	return []model.UsageHours{}, nil
+}

@@ -134,7 +134,7 @@ func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) 
 			Tenants: fakeTenants{c}, ResourceTickets: fakeTickets{c}, Projects: fakeProjects{c}, Roles: fakeRoles{c},
 			Pools: fakePools{c}, WarmPools: fakePools{c}, ClusterBackups: fakeClusterBackups{c}, ChangeLogs: fakeChangeLogs{}, Buckets: fakeBackupStorage{c},
 			RestoreTests: fakeClusterBackups{c}, ClusterImports: fakeImports{c},
-			ClusterKeys: fakeOperations{c}, Firewalls: fakeOperations{c},
+			ClusterKeys: fakeOperations{c}, Firewalls: fakeOperations{c}, ProjectRules: fakeOperations{c}, Metering: fakeOperations{c},
 			ClusterActions: fakeOperations{c}, ClusterLogins: fakeOperations{c}, Upgrades: fakeUpgrades{c}, SBOMs: fakeUpgrades{c},
 			ClusterNodes: fakeInside{c}, NodeAccess: fakeInside{c}, Workloads: fakeInside{c}, Calls: fakeInside{c},
 			Volumes: fakeVolumes{}, AddOnTokens: fakeVolumes{}, ProviderChecks: fakeProviderChecks{},

@@ -46,6 +46,8 @@ func projectRoutes(s *server) {
 	change(s, n.op("updateProject", "PATCH /v1/projects/{id}", "Change a project's share of its resource ticket"), n, s.Projects.UpdateProject)
 	act(s, n.op("deleteProject", "DELETE /v1/projects/{id}", "Delete an empty project and return its quota"), n, s.Projects.DeleteProject)
 	change(s, withStatusOK(n.op("setProjectSecurityGroups", "POST /v1/projects/{id}/set_security_groups", "Replace the security groups of a project")), n, names(s.Projects.SetProjectGroups))
+	projectRuleRoutes(s)
+	usageHoursRoutes(s)
 	quotaRoutes(s, "Project", n, func(p model.Project) *model.Quota { return p.Quota }, s.Projects.SetProjectQuota)
 	roleRoutes(s, "Project", n, func(p model.Project) []model.RoleBinding { return p.RoleBindings })
 	listIn(s, n.op("listProjectTasks", "GET /v1/projects/{id}/tasks", "List the tasks of a project"), n, "projectId", tasks, "state", "kind")

@@ -102,6 +102,11 @@ var table = []struct {
 	{"PATCH /v1/backups/{id}", clusterOwners, "/v1/backups/backup", `{"deletionProtection":true}`},
 	{"PUT /v1/projects/{id}/default_protection", projectOwners, "/v1/projects/project/default_protection", `{"deletionProtection":true}`},
 
+	{"GET /v1/projects/{id}/rules", projectReaders, "/v1/projects/project/rules", ""},
+	{"PUT /v1/projects/{id}/rules", tenantOwners, "/v1/projects/project/rules", `{"backups":true}`},
+	{"GET /v1/usage", allUsers, "", ""},
+	{"GET /v1/usage.csv", allUsers, "", ""},
+
 	{"POST /v1/files/plans", allUsers, "", `{"name":"a","documents":[]}`},
 	{"POST /v1/files/steps", allUsers, "", `{"set":"a","document":"kind: Installation","action":"track"}`},
 

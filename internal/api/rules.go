@@ -334,6 +334,11 @@ var rules = map[string]rule{
 	"PATCH /v1/backups/{id}":                   need(policy.Delete, clusterBackups),
 	"PUT /v1/projects/{id}/default_protection": need(policy.Grant, projects),
 
+	"GET /v1/projects/{id}/rules": need(policy.View, projects),
+	"PUT /v1/projects/{id}/rules": need(policy.Change, projects),
+	"GET /v1/usage":               anyUser, // their handlers show only the projects that the caller can view
+	"GET /v1/usage.csv":           anyUser,
+
 	"GET /v1/data-backups":                    anyUser,
 	"GET /v1/data-backups/{id}":               need(policy.View, dataBackups),
 	"PATCH /v1/data-backups/{id}":             need(policy.Use, dataBackups),

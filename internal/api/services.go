@@ -98,6 +98,8 @@ type Services struct {
 	Files           Files
 	Rehearsals      Rehearsals
 	Protection      Protection
+	ProjectRules    ProjectRules
+	Metering        Metering
 	// Losses is optional. Without it, no route is held to its declaration.
 	Losses Losses
 	// Photon is optional. Without it, no request for a cluster defines a subnet.
@@ -168,6 +170,8 @@ func ServicesOf(c *control.Controller) Services {
 		Files:           c.Sets,
 		Rehearsals:      c,
 		Protection:      c.Protection,
+		ProjectRules:    c.ProjectRules,
+		Metering:        c.Metering,
 		Losses:          c.Losses,
 		Photon:          c.Photon,
 		Observer:        c.Observer,

@@ -44,6 +44,7 @@ var sizes = map[string]size{
 	"AttachedDiskCreateSpec.id": wordSize, "AttachedDiskCreateSpec.state": wordSize,
 
 	"addOns": wordsSize, "additionalSubnetIds": wordsSize, "clusterIds": wordsSize, "disable": wordsSize, "dnsServerAddresses": wordsSize, "enable": wordsSize,
+	"ClusterRules.flavors": wordsSize, "ClusterRules.types": wordsSize,
 	"items": wordsSize, "names": wordsSize, "networks": wordsSize, "nodes": wordsSize, "subnets": wordsSize, "usageTags": wordsSize,
 	"securityGroups":    {characters: 255, items: 200},
 	"omit":              {characters: 64, items: 16},

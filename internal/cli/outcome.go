@@ -49,6 +49,7 @@ var outcomes = map[string]string{
 	"SET_ALLOWED_SOURCES":               "Set the allowed sources of %s",
 	"SET_AVAILABILITYZONE":              "Set the availability zone of %s",
 	"SET_BACKUP_SCHEDULE":               "Set the backup schedule of %s",
+	"SET_PROJECT_RULES":                 "Set the rules of %s",
 	"SET_DEFAULT_NETWORK":               "Made %s the default",
 	"SET_DELETION_PROTECTION":           "Changed the deletion protection of %s",
 	"SET_IAM_POLICY":                    "Set the roles on %s",

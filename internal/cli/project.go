@@ -44,7 +44,7 @@ func init() { register(forTenants, projectCommand) }
 func projectCommand(s *session) *cobra.Command {
 	return projects.command(s, projectCreate(s), projectUpdate(s), projectSet(s), currentCommand(s, "project", func(c *config) *ref { return c.Project }),
 		securityGroupsCommand(s, projects), quotaCommand(s, projects), iamCommand(s, projects), projectDockerEnv(s),
-		projectDefaultProtection(s))
+		projectDefaultProtection(s), projectRules(s))
 }
 
 func projectCreate(s *session) *cobra.Command {

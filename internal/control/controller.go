@@ -13,6 +13,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/changes"
 	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
+	"github.com/pleiad/pleiad/internal/control/base/metering"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/base/usage"
@@ -34,6 +35,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
 	"github.com/pleiad/pleiad/internal/control/cluster/photon"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
+	"github.com/pleiad/pleiad/internal/control/cluster/projectrules"
 	"github.com/pleiad/pleiad/internal/control/cluster/restoretests"
 	"github.com/pleiad/pleiad/internal/control/cluster/rotations"
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
@@ -188,6 +190,7 @@ type Controller struct {
 
 	RestoreTests *restoretests.Service
 	Imports      *imports.Service
+	ProjectRules *projectrules.Service
 	DataBackups  *databackups.Service
 	DataRestores *datarestores.Service
 	Repositories *repositories.Service
@@ -195,7 +198,9 @@ type Controller struct {
 	// Usage measures hosts only while its own Run is running.
 	Usage   *usage.Meter
 	History *history.Service
-	Changes *changes.Service
+	// Metering has the hours for which projects have held their quota.
+	Metering metering.Service
+	Changes  *changes.Service
 	// Observer knows how recent the conditions of clusters are.
 	Observer *observer.Observer
 	// Nodes serves the agents of cluster nodes.
@@ -376,6 +381,8 @@ func New(cfg Config) *Controller {
 		Causes:     causes,
 		Sets:       &sets.Service{Types: core.Types(), Writer: users, Hosts: drift.Inspector{Base: base, Sessions: sessions}},
 
+		Metering:     metering.Service{Base: base},
+		ProjectRules: &projectrules.Service{Writer: users, Types: core.Types()},
 		Imports:      &imports.Service{Service: actionService, Files: uploads},
 		RestoreTests: &restoretests.Service{Core: tests, Writer: users},
 		DataBackups:  &databackups.Service{Core: data.Core.Core, Writer: users},

@@ -132,6 +132,8 @@ type Project struct {
 	Limits Amounts `json:"limits" file:"required" doc:"A limit for each key of that quota, or only subdivide.percent."`
 
 	DefaultDeletionProtection *bool `json:"defaultDeletionProtection,omitzero" file:"clears" doc:"Give new clusters, VMs and disks deletion protection."`
+
+	Rules *model.ClusterRules `json:"rules,omitzero" file:"clears" doc:"What its clusters must have."`
 	Groups
 	Access
 }

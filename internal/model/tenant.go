@@ -74,6 +74,9 @@ type Project struct {
 	RoleBindings   []RoleBinding   `json:"roleBindings,omitempty"`
 
 	DefaultDeletionProtection bool `json:"defaultDeletionProtection,omitempty" doc:"Whether new clusters, VMs and disks get deletion protection."`
+
+	Rules ClusterRules `json:"rules,omitzero" doc:"What the tenant's owner requires of its clusters."`
+
 	// WarmFor is set in the project of a warm pool. It is the tenant that the pool serves. A pool
 	// for all tenants has its own id here, so placement treats it as one more tenant.
 	WarmFor string `json:"warmFor,omitempty" client:"-"`

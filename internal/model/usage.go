@@ -26,3 +26,25 @@ type AddressCount struct {
 	Total int `json:"total"`
 	Free  int `json:"free"`
 }
+
+// UsageHours is how much of a quota key a project has held in a month.
+type UsageHours struct {
+	Month       string  `json:"month" example:"2027-01" doc:"In UTC."`
+	TenantID    string  `json:"tenantId"`
+	TenantName  string  `json:"tenantName"`
+	ProjectID   string  `json:"projectId"`
+	ProjectName string  `json:"projectName"`
+	Key         string  `json:"key" example:"vm.memory"`
+	Unit        Unit    `json:"unit" enum:"GB,COUNT"`
+	Hours       float64 `json:"hours" doc:"The amount times the hours for which it was held: 4 GB for half an hour are 2."`
+}
+
+// UsageQuery selects UsageHours. An empty field selects all.
+type UsageQuery struct {
+	TenantID  string `json:"tenantId,omitempty"`
+	ProjectID string `json:"projectId,omitempty"`
+	// From and To are the first and the last month, such as 2027-01.
+	From string `json:"from,omitempty"`
+	To   string `json:"to,omitempty"`
+	Key  string `json:"key,omitempty"`
+}

@@ -34,7 +34,7 @@ var rooms = [][]string{
 	{"internal/model", "internal/mask", "internal/version", "internal/server/settings"},
 	{"internal/input/cloudsfile", "internal/input/userdata", "internal/input/sources", "internal/quota", "internal/policy", "internal/throttle"},
 	{"internal/placement", "internal/addon", "internal/setup", "internal/health", "internal/timeline", "internal/logtext", "internal/operation", "internal/option"},
-	{"internal/webhook", "internal/manifest"},
+	{"internal/webhook", "internal/manifest", "internal/clusterrule", "internal/hours"},
 	{"internal/plan"},
 	{"internal/kind"},
 	{"internal/kind/quantity"},
@@ -63,6 +63,7 @@ var rooms = [][]string{
 	{"internal/node/csi", "internal/node", "internal/machined"},
 	{"internal/control/simnode"},
 	{"internal/control/base/tasks"},
+	{"internal/control/base/metering"},
 	{"internal/control/base/reconcile", "internal/control/base/ledger", "internal/control/base/history", "internal/control/base/preconditions", "internal/control/base/applied"},
 	{"internal/control/base/audit", "internal/control/base/usage", "internal/control/base/undo", "internal/control/base/changes"},
 	{"internal/control/tenant/tenancy"},
@@ -74,6 +75,7 @@ var rooms = [][]string{
 	{"internal/control/infra/vms", "internal/control/infra/repositories"},
 	{"internal/control/infra/orphans", "internal/control/infra/moves"},
 	{"internal/control/cluster/observer", "internal/control/cluster/steady", "internal/control/cluster/backuproom"},
+	{"internal/control/cluster/projectrules"},
 	{"internal/control/cluster/webhooks", "internal/control/cluster/changelogs", "internal/control/cluster/copies"},
 	{"internal/control/cluster/addons", "internal/control/cluster/endpoints", "internal/control/cluster/volumes", "internal/control/cluster/datadisks", "internal/control/cluster/sidetask"},
 	{"internal/control/cluster/admission", "internal/control/cluster/restoretests", "internal/control/cluster/disruptions",
@@ -112,7 +114,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/operation", "internal/option", "internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind", "internal/docker/spec"}
+var pure = []string{"internal/clusterrule", "internal/hours", "internal/operation", "internal/option", "internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind", "internal/docker/spec"}
 
 // impure packages lie inside pure rooms, but read files or flags.
 var impure = []string{"internal/manifest/local", "internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}

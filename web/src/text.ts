@@ -153,6 +153,7 @@ export const t = {
     logs: "Logs",
     pools: "Node pools",
     recent: "Recent",
+    rules: "Rules",
     search: "Search",
     serviceAccounts: "Service accounts",
     shell: "Shell",

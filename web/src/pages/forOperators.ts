@@ -14,3 +14,6 @@ export { UpdateCluster } from "./clusters/Update";
 export { Logins } from "./clusters/Logins";
 export { Keys } from "./clusters/Keys";
 export { AllowedSources } from "./vms/AllowedSources";
+export { Hours } from "./tenancy/Hours";
+export { Rules } from "./tenancy/Rules";
+export { CreateVM, ResizeVM } from "./vms/forms";

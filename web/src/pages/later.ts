@@ -21,3 +21,7 @@ export const UpdateCluster = lazy(async () => ({ default: (await load()).UpdateC
 export const Logins = lazy(async () => ({ default: (await load()).Logins }));
 export const Keys = lazy(async () => ({ default: (await load()).Keys }));
 export const AllowedSources = lazy(async () => ({ default: (await load()).AllowedSources }));
+export const Hours = lazy(async () => ({ default: (await load()).Hours }));
+export const Rules = lazy(async () => ({ default: (await load()).Rules }));
+export const CreateVM = lazy(async () => ({ default: (await load()).CreateVM }));
+export const ResizeVM = lazy(async () => ({ default: (await load()).ResizeVM }));

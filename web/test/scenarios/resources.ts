@@ -1,3 +1,5 @@
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { users } from "../lab";
 import type { Scenario } from "../scenario";
 import {
@@ -54,6 +56,24 @@ export default [
       await act(page, "Stop");
       await seeState(page, "Stopped");
       await remove(page, "scratch");
+    },
+  },
+  {
+    name: "a project shows its usage as a chart and a file, and the clusters that break its rules",
+    as: "administrator",
+    async run(page) {
+      await visit(page, "/projects", "web");
+      await link(tabs(page), "Usage").click();
+      await see(card(page, "Usage"), "GB-hours");
+      const file = page.waitForEvent("download");
+      await button(page, "Download CSV").click();
+      assert.match(await readFile(await (await file).path(), "utf8"), /"acme","web",.*"vm.memory","GB",\d/);
+
+      await link(tabs(page), "Rules").click();
+      await act(page, "Change rules", { "Allowed sources": true });
+      await see(card(page, "Clusters that break a rule"), "Everybody may connect to it");
+      await act(page, "Change rules", { "Allowed sources": false });
+      await see(card(page, "Clusters that break a rule"), "There are none");
     },
   },
   {

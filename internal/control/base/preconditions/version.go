@@ -40,7 +40,11 @@ func changeable(object any) []any {
 	case *model.Image:
 		return []any{o.ID, o.Name, o.RoleBindings}
 	case *model.Project:
-		return withSwitch(o.DefaultDeletionProtection, o.ID, o.ResourceTicket.Limits, o.SecurityGroups, o.RoleBindings)
+		values := withSwitch(o.DefaultDeletionProtection, o.ID, o.ResourceTicket.Limits, o.SecurityGroups, o.RoleBindings)
+		if !o.Rules.IsZero() {
+			values = append(values, o.Rules)
+		}
+		return values
 	case *model.ResourceTicket:
 		return []any{o.ID, append([]model.QuotaLineItem{}, o.Limits...)} // answers have an empty list in place of nil
 	case *model.Subnet:

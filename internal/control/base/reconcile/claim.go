@@ -94,7 +94,7 @@ func (s *Session) own(ctx context.Context, i int) error {
 	if err := s.store.Sync(ctx); err != nil {
 		return errors.Join(err, resign())
 	}
-	sh := &shard{writer: &Writer{fenced: s.store.Fenced(l), queue: s.queue}}
+	sh := &shard{writer: &Writer{fenced: s.store.Fenced(l), queue: s.queue, clock: s.Clock}}
 	sh.life, sh.end = context.WithCancel(ctx)
 	s.set(i, sh)
 	s.Log.Debug("shard acquired", "shard", i)

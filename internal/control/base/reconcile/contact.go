@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/metering"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/retry"
@@ -79,10 +80,12 @@ func (r *Runner) UserWriter() tasks.Writer { return promptWriter{r} }
 type promptWriter struct{ runner *Runner }
 
 func (w promptWriter) Update(ctx context.Context, fn func(*store.Tx) error) error {
+	fn = metering.Counting(w.runner.Clock, fn)
 	return w.runner.Promptly(ctx, leaseTTL, func(ctx context.Context) error { return w.runner.users.Update(ctx, fn) })
 }
 
 func (w promptWriter) UpdateLedgers(ctx context.Context, fn func(*store.Tx) error) error {
+	fn = metering.Counting(w.runner.Clock, fn)
 	return w.runner.Promptly(ctx, leaseTTL, func(ctx context.Context) error { return w.runner.users.UpdateLedgers(ctx, fn) })
 }
 

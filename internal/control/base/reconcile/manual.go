@@ -15,7 +15,7 @@ type Manual struct{ session *Session }
 func (r *Runner) NewManual(l *store.Ownership) *Manual {
 	s := r.newSession(nil)
 	for i := range s.shards {
-		s.shards[i] = &shard{writer: &Writer{fenced: r.store.Fenced(l), queue: s.queue}, life: context.Background()}
+		s.shards[i] = &shard{writer: &Writer{fenced: r.store.Fenced(l), queue: s.queue, clock: r.Clock}, life: context.Background()}
 	}
 	return &Manual{s}
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/metering"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -115,19 +116,20 @@ func (s *Session) startWatches(ctx context.Context, wg *sync.WaitGroup) {
 type Writer struct {
 	fenced *store.Fenced
 	queue  *queue
+	clock  func() time.Time
 }
 
 var _ tasks.Writer = (*Writer)(nil)
 
 // Update commits what fn writes.
 func (w *Writer) Update(ctx context.Context, fn func(tx *store.Tx) error) error {
-	_, err := w.fenced.Update(ctx, "", fn)
+	_, err := w.fenced.Update(ctx, "", metering.Counting(w.clock, fn))
 	return err
 }
 
 // UpdateLedgers commits what fn writes, together with other updates of quotas and hosts.
 func (w *Writer) UpdateLedgers(ctx context.Context, fn func(tx *store.Tx) error) error {
-	_, err := w.fenced.Update(ctx, tasks.Ledgers, fn)
+	_, err := w.fenced.Update(ctx, tasks.Ledgers, metering.Counting(w.clock, fn))
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/copies"
+	"github.com/pleiad/pleiad/internal/control/cluster/projectrules"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -53,12 +54,20 @@ func (c *Planner) NewCluster(ctx context.Context, p *model.Project, spec model.C
 	} else if err != nil {
 		return nil, err
 	}
+	if err := checkRules(r); err != nil {
+		return nil, err
+	}
+
 	creator, err := c.creator(ctx)
 	if err != nil {
 		return nil, err
 	}
 	r.cluster.Creator = creator
 	return r, r.Check(ctx)
+}
+
+func checkRules(r *Request) error {
+	return projectrules.CheckNew(r.Store, r.project, r.kind, r.cluster)
 }
 
 // MissingNodes returns the request for those nodes of a cluster that are not in here, which has

@@ -92,7 +92,8 @@ func (r *Request) plan(spec model.ClusterCreateSpec) (err error) {
 		}
 		cl.Restore.Copy = true
 		r.source.Schedule(cl)
-		cl.MaintenanceTime = r.Now() // reinstalls the add-ons that are in the backup
+		cl.BackupSchedule.Disabled = cl.BackupSchedule.Disabled && !r.project.Rules.Backups // no request could turn it on
+		cl.MaintenanceTime = r.Now()                                                        // reinstalls the add-ons that are in the backup
 	}
 	if cl.DiskSizeGB != 0 && cl.DiskSizeGB < model.RootDiskGB {
 		return model.Errorf(model.CodeInvalidEntity, "diskSizeGb must be %d or more (was %d)", model.RootDiskGB, cl.DiskSizeGB)

@@ -39,7 +39,7 @@ func (c *Planner) Preview(ctx context.Context, projectID string, spec model.Clus
 	if len(unpriced) == 0 && hasHost {
 		missing = append(missing, r.Ledger.CheckCapacity(ctx, r.placement()))
 	}
-	missing = append(missing, r.checkAddresses())
+	missing = append(missing, r.checkAddresses(), checkRules(r))
 	for _, address := range r.given {
 		missing = append(missing, ledger.CheckGiven(c.Store, r.subnet, address))
 	}

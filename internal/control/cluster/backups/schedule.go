@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/projectrules"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -36,7 +38,7 @@ func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, sched
 			return model.NoRestoreTests(cl)
 		}
 
-		wasTested := cl.RestoreTestInterval() > 0
+		before, wasTested := cl.Clone(), cl.RestoreTestInterval() > 0
 		switch hasLog := k.BackupMethod(image).Log; {
 		case hasLog:
 			cl.Reschedule(schedule)
@@ -45,6 +47,11 @@ func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, sched
 		default:
 			return model.Errorf(model.CodeUnsupported, "retentionMinutes: cluster %s has no change log", cl.Name).
 				WithAction("leave out the retention, and choose the number of backups to keep")
+		}
+
+		own, _ := k.(kind.Kind) // it is the cluster's kind
+		if err := projectrules.CheckChange(tx, own, before, cl); err != nil {
+			return err
 		}
 
 		if wasTested && cl.RestoreTestInterval() == 0 { // nothing would update it

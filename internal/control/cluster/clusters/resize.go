@@ -10,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
+	"github.com/pleiad/pleiad/internal/control/cluster/projectrules"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/placement"
@@ -155,6 +156,9 @@ func (r *resize) commit(tx *store.Tx) error {
 		return ConcurrentChange(now)
 	}
 	if err := datadisks.CheckKept(tx, now, r.after); err != nil {
+		return err
+	}
+	if err := projectrules.CheckChange(tx, r.kind, r.before, r.after); err != nil && r.task.Operation == opResize {
 		return err
 	}
 	for _, id := range r.stay {

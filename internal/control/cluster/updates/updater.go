@@ -7,6 +7,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
+	"github.com/pleiad/pleiad/internal/control/cluster/projectrules"
 	"github.com/pleiad/pleiad/internal/control/cluster/sidetask"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/firewalls"
@@ -92,6 +93,9 @@ func (u Updater) plan(r store.Reader, id string, spec model.ClusterUpdateSpec) (
 		return nil, err
 	}
 	if err := firewalls.Check(u.Store, cl.ProjectID, c.after.AllowedSources, cl.AllowedSources); err != nil {
+		return nil, err
+	}
+	if err := projectrules.CheckChange(r, k, cl, c.after); err != nil {
 		return nil, err
 	}
 	if err := k.Validate(c.after, img.Node); err != nil || len(c.rolling) == 0 {

@@ -129,7 +129,8 @@ func init() {
 		update: func(_ View, _ *model.Project, want *manifest.Project, changed manifest.Differences) (*Operation, error) {
 			protect := request(http.MethodPut, "/default_protection", protectionSpec(want.DefaultDeletionProtection)).
 				says("change the default deletion protection").removing(changed.In("defaultDeletionProtection"))
-			return cmp.Or(setLimits(want.Limits, changed), protect), nil
+			rules := request(http.MethodPut, "/rules", cmp.Or(want.Rules, &model.ClusterRules{})).says("set the rules").removing(changed.In("rules"))
+			return cmp.Or(setLimits(want.Limits, changed), protect, rules), nil
 		},
 		remove: func(*model.Project, *manifest.Project) *Operation {
 			return deletion(model.EffectDelete, "delete the project, and leave the backups of its deleted clusters to the tenant")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/audit"
+	"github.com/pleiad/pleiad/internal/control/base/metering"
 	"github.com/pleiad/pleiad/internal/control/base/preconditions"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
@@ -78,13 +79,14 @@ func (j job) Reconcile(ctx context.Context, w *reconcile.Writer, _ string) (time
 	return j.do(ctx, w)
 }
 
-// prune deletes old tasks, tokens, receipts and audit entries, so that the store does not grow forever.
+// prune deletes old tasks, tokens, receipts, hours and audit entries, so that the store does not grow forever.
 func prune(ctx context.Context, base tasks.Base, w *reconcile.Writer, auditLimits audit.Limits) error {
 	if paused, err := BackgroundPaused(base.Store); err != nil || paused {
 		return err
 	}
 	now := base.Now()
 	return errors.Join(
+		metering.Tidy(ctx, base, w),
 		deleteSelected(ctx, base, w, store.Tasks, func(all []*model.Task) []string {
 			return ObsoleteTasks(all, now, maxTasks)
 		}),

@@ -272,6 +272,7 @@ function FlavorField({ role, field, used, spec, change }: FlavorProps) {
 
 const moreFields = [
   "vmNetworkId",
+  "allowedSources",
   "podCidr",
   "serviceCidr",
   "diskSizeGb",
@@ -313,6 +314,12 @@ function MoreFields({ kind, spec, change, planned }: FieldsProps) {
               />
             ))}
         </div>
+        <Input
+          label={t.vm.sources}
+          hint={kind.options?.find(({ name }) => name === "allowedSources")?.description}
+          value={spec.allowedSources ?? ""}
+          onValue={(list) => change({ allowedSources: list || undefined })}
+        />
         <NumberInput
           label={text.diskSize}
           unit="GB"

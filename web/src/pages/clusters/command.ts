@@ -35,6 +35,7 @@ export function createCommand(projectId: string, spec: Schema["ClusterCreateSpec
       "disk-size": spec.diskSizeGb,
       "data-disk-size": spec.dataDiskGb,
       "subnet-id": spec.vmNetworkId,
+      "allowed-sources": spec.allowedSources,
       "pod-cidr": spec.podCidr,
       "service-cidr": spec.serviceCidr,
       "anti-affinity": spec.antiAffinity,

@@ -82,6 +82,7 @@ export function choicesInAddress(): Choices {
     diskSizeGb: number("diskSizeGb"),
     dataDiskGb: number("dataDiskGb"),
     vmNetworkId: text("vmNetworkId"),
+    allowedSources: text("allowedSources"),
     podCidr: text("podCidr"),
     serviceCidr: text("serviceCidr"),
     converged: flag("converged"),

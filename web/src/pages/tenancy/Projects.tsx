@@ -37,6 +37,7 @@ import { MeterLegend, Share } from "../../ui/Meter";
 import { Card, Page, Tabs } from "../../ui/Page";
 import type { Column } from "../../ui/Table";
 import { createClusterAction } from "../clusters/Create";
+import { Hours, Rules } from "../later";
 import { Access } from "./Access";
 import { quotaAction } from "./limits";
 
@@ -95,6 +96,8 @@ function ProjectPage({ of: project }: { of: Project }) {
         clusters={<ClusterTable rows={clustersIn(id)} />}
         vms={<VMTable rows={vmsIn(id)} />}
         disks={<DiskTable rows={disksIn(id)} />}
+        usage={can("view", project) && <Hours scope={{ projectId: id }} />}
+        rules={can("view", project) && <Rules project={project} />}
         access={can("view", project) && <Access noun="projects" of={project} />}
         webhooks={can("grant", project) && <Webhooks scope={{ projectId: id }} editable />}
       />

@@ -25,6 +25,7 @@ import type { Values } from "../../ui/Form";
 import { MeterLegend, Share } from "../../ui/Meter";
 import { Card, Page } from "../../ui/Page";
 import { Table, type Column } from "../../ui/Table";
+import { Hours } from "../later";
 import { Access } from "./Access";
 import { Addresses } from "./Addresses";
 import { createTenant, LimitFields, quotaAction } from "./limits";
@@ -89,6 +90,7 @@ function TenantPage({ of: tenant }: { of: Tenant }) {
           empty={t.project.empty}
         />
       </Card>
+      {can("view", tenant) && <Hours scope={{ tenantId: tenant.id }} />}
       {can("view", tenant) && <Addresses tenant={tenant} />}
       {can("view", tenant) && <Access noun="tenants" of={tenant} />}
     </Page>

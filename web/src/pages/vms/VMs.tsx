@@ -30,8 +30,7 @@ import { lazy } from "../../ui/lazy";
 import { ProblemNotice } from "../../ui/Notice";
 import { Facts, Page, Tabs } from "../../ui/Page";
 import { canEnter, nodeActions } from "../clusters/nodes";
-import { CreateVM, ResizeVM } from "./forms";
-import { AllowedSources, Contents } from "../later";
+import { AllowedSources, Contents, CreateVM, ResizeVM } from "../later";
 
 const Console = lazy(() => import("./Console"));
 const NodeLogs = lazy(() => import("./NodeLogs"));
