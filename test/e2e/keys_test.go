@@ -71,7 +71,9 @@ func (k *kindTrial) rotateKeys(t *testing.T) {
 // refusesCredential gives the client its former certificate, if it has one, and then a new one.
 func (k *kindTrial) refusesCredential(t *testing.T, stale, files string) {
 	t.Helper()
-	if !k.kind.Has(model.FeatureCertificates) || !k.client.has("write.sh") {
+	signsForClients := func(key model.ClusterKey) bool { return key.Certificates != "" }
+	keys := get[[]model.ClusterKey](t, k.b, "cluster", "key", "list", k.name)
+	if !k.kind.Has(model.FeatureCertificates) || !slices.ContainsFunc(keys, signsForClients) || !k.client.has("write.sh") {
 		return
 	}
 
