@@ -225,7 +225,7 @@ CONFORMANCE := ./internal/store ./internal/hypervisor/... ./internal/node/csi ./
 
 # These packages start no goroutines, and run ten times faster without the race detector.
 PURE := ./internal/input/... ./internal/model/... ./internal/quota/... \
-  ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... ./internal/health/... \
+  ./internal/clusterrule/... ./internal/hours/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... ./internal/health/... \
   ./internal/operation/... ./internal/option/... ./internal/webhook/... ./internal/manifest/... ./internal/addon/... ./internal/kind/... ./kinds/...
 
 # The tests of this package kill controllers at every step, which takes minutes with the race detector.

@@ -16,8 +16,11 @@ type ProjectRules interface {
 
 func projectRuleRoutes(s *server) {
 	show := projects.op("getProjectRules", "GET /v1/projects/{id}/rules", "Show a project's rules, and the clusters that break them")
-	huma.Register(s.huma, show, func(ctx context.Context, in *byID) (*answer[model.RuleReport], error) {
-		report, err := s.ProjectRules.Rules(ctx, in.ID)
+	huma.Register(s.huma, show, func(ctx context.Context, in *byID) (_ *answer[model.RuleReport], err error) {
+		var report model.RuleReport
+		if _, err = projects.get(ctx, s.objects, in.ID); err == nil {
+			report, err = s.ProjectRules.Rules(ctx, in.ID)
+		}
 		return answered(ctx, s, report, err)
 	})
 

@@ -47,6 +47,7 @@ var sizes = map[string]size{
 	"ClusterRules.flavors": wordsSize, "ClusterRules.types": wordsSize,
 	"items": wordsSize, "names": wordsSize, "networks": wordsSize, "nodes": wordsSize, "subnets": wordsSize, "usageTags": wordsSize,
 	"securityGroups":    {characters: 255, items: 200},
+	"keys":              {characters: 64, items: 64},
 	"omit":              {characters: 64, items: 16},
 	"survivors":         {characters: 255, items: 2},
 	"webhookProxyHosts": {characters: 255, items: 100},

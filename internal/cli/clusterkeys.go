@@ -58,7 +58,7 @@ Without a KEY, it takes all. The old keys stay valid until you drop them.
 The cluster keeps using a CA that clients verify it with, so that you can first give them the
 new one. A key whose rotation is open gets no further successor.`
 
-	use := keyCommand(s, types.KeyActionUse, "Make a cluster use its new CA, and keep trusting the old one")
+	use := keyCommand(s, types.KeyActionUse, "Change a cluster to its new CA, and keep trusting the old one")
 	use.Long = `Make a cluster use its new keys. Clients that do not have the new CA can no longer connect.
 Certificates of the old CA stay valid. "drop" includes this step.`
 
@@ -66,7 +66,7 @@ Certificates of the old CA stay valid. "drop" includes this step.`
 	drop.Long = `Make a cluster use its new keys, and then refuse all certificates, tokens and passwords of the
 old ones. This cannot be undone. Older backups can still be restored.`
 
-	return groupCommand("key", "Rotate the CAs and other keys of clusters", list, rotate, use, drop)
+	return groupCommand("key", "Manage the CAs and other keys of clusters", list, rotate, use, drop)
 }
 
 // keyWarnings say what a user confirms.

@@ -52,7 +52,7 @@ func projectRules(s *session) *cobra.Command {
 	})
 	show.Example = "  pleiad project rules show web"
 
-	return groupCommand("rules", "Require things of a project's clusters", show, projectRulesSet(s))
+	return groupCommand("rules", "Manage what a project requires of its clusters", show, projectRulesSet(s))
 }
 
 func printRules(out *printer, report *types.RuleReport) error {

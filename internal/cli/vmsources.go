@@ -10,7 +10,7 @@ import (
 )
 
 func vmSetAllowedSources(s *session) *cobra.Command {
-	c := vms.objectCommand(s, "set-allowed-sources", "Say who may connect to a VM", func(ctx context.Context, api *client.Client, args []string) error {
+	c := vms.objectCommand(s, "set-allowed-sources", "Set who may connect to a VM", func(ctx context.Context, api *client.Client, args []string) error {
 		return vms.change(ctx, s, args[0], func(id string) (*types.Task, error) { return api.VMs.SetAllowedSources(ctx, id, args[1]) })
 	})
 

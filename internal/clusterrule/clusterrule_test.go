@@ -23,7 +23,8 @@ func good(change func(*Subject)) Subject {
 }
 
 func pool(flavor string, count, most int) model.Pool {
-	return model.Pool{Name: flavor + strings.Repeat("x", count), NodeGroup: model.NodeGroup{Count: count, Flavor: flavor}, Autoscaling: model.Autoscaling{Max: most}}
+	group := model.NodeGroup{Count: count, Flavor: flavor}
+	return model.Pool{Name: flavor + strings.Repeat("x", count), NodeGroup: group, Autoscaling: model.Autoscaling{Max: most}}
 }
 
 func names(all []Breach) (text string) {

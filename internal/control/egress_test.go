@@ -53,6 +53,14 @@ func awaitTrust(w *controltest.World, cluster string, certificates ...string) {
 	})
 }
 
+func stepAfterFirewall(w *controltest.World, v *model.VM) string {
+	p, err := nodes.Plans.Get(w.Store, v.ID)
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	return p.Steps[slices.IndexFunc(p.Steps, func(s plan.Step) bool { return s.ID == "firewall" })+1].ID
+}
+
 // The deployment's egress settings reach all running clusters, and a cluster's settings reach only its
 // own nodes. Nodes apply them before any other step.
 func TestEgressReachesNodes(t *testing.T) {
@@ -71,8 +79,8 @@ func TestEgressReachesNodes(t *testing.T) {
 		t.Errorf("got egress %+v and properties %v, want registry_ca_cert moved to the trust bundle", cl.Egress, cl.ExtendedProperties)
 	}
 	for _, v := range listNodes(w, plain) {
-		if p, err := nodes.Plans.Get(w.Store, v.ID); err != nil || p.Steps[1].ID != "files" {
-			t.Errorf("without egress settings: got step %s after the firewall, %v; want files", p.Steps[1].ID, err)
+		if got := stepAfterFirewall(w, v); got != "files" {
+			t.Errorf("without egress settings: got step %s after the firewall, want files", got)
 		}
 	}
 
@@ -86,8 +94,8 @@ func TestEgressReachesNodes(t *testing.T) {
 	w.Done(s.Clusters.ResizeCluster(ctx, plain, workers(2)))
 	awaitTrust(w, plain, company, other, own)
 	for _, v := range listNodes(w, plain) {
-		if p, err := nodes.Plans.Get(w.Store, v.ID); err != nil || p.Steps[1].ID != egress.StepFiles {
-			t.Errorf("%s: got step %s after the firewall, %v; want %s", v.Name, p.Steps[1].ID, err, egress.StepFiles)
+		if got := stepAfterFirewall(w, v); got != egress.StepFiles {
+			t.Errorf("%s: got step %s after the firewall, want %s", v.Name, got, egress.StepFiles)
 		}
 	}
 	w.Done(s.Clusters.UpdateCluster(ctx, plain, model.ClusterUpdateSpec{Egress: trust("")}))

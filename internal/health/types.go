@@ -224,6 +224,10 @@ var Types = []Type{
 		Meaning: "Its host's address filter may not have the current addresses of the cluster's add-ons.",
 	},
 	{
+		Name: "SourcesRestricted", Of: "VM",
+		Meaning: "Its host does not enforce the present [allowed sources](../use/firewall.md#vms) yet. Pleiad keeps trying.",
+	},
+	{
 		Name: "Created", Of: "VM",
 		Meaning: "Creation failed and is being retried.",
 	},

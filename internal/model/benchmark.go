@@ -17,3 +17,11 @@ func (b Benchmark) Upgraded(harden bool) Benchmark {
 	}
 	return BenchmarkHarmless
 }
+
+// Harden gives the new nodes of an upgrade the safeguards that cannot stop a workload, or all.
+func Harden(c *Cluster, k ClusterKind, all bool) {
+	c.Hardened = c.Hardened || all
+	if k.Has(FeatureHardening) {
+		c.Benchmark = c.Benchmark.Upgraded(all)
+	}
+}

@@ -130,7 +130,7 @@ func (r *RunningRotation) With(p RotationProgress) *RunningRotation {
 }
 
 // RotationPass identifies the running rotation with the present stages. The cluster must have one.
-func (c *Cluster) RotationPass() string { return c.Rotation.TaskID + " " + c.Keys.Version() }
+func RotationPass(c *Cluster) string { return c.Rotation.TaskID + " " + c.Keys.Version() }
 
 // ClusterKey is a key of a cluster that can be rotated.
 type ClusterKey struct {

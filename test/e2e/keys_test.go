@@ -27,13 +27,17 @@ func TestKeys(t *testing.T) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			t.Parallel()
 			k := newKindTrial(t, b, folder)
-			k.run(t, []kindStage{{"create", k.create}, {"grow", k.grow}, {"rotate", k.rotateKeys}, {"replace", k.loseVoter}, {"delete", k.delete}})
+			k.run(t, []kindStage{
+				{"create", k.create}, {"grow", k.grow}, {"rotate", keyTrial{k}.rotateKeys}, {"replace", k.loseVoter}, {"delete", k.delete},
+			})
 		})
 	}
 }
 
+type keyTrial struct{ *kindTrial }
+
 // rotateKeys keeps a client writing, which gets the new keys at the only moment that the manual asks for.
-func (k *kindTrial) rotateKeys(t *testing.T) {
+func (k keyTrial) rotateKeys(t *testing.T) {
 	if len(get[[]model.ClusterKey](t, k.b, "cluster", "key", "list", k.name)) == 0 {
 		t.Skip("the kind has no keys that can be rotated")
 	}
@@ -69,7 +73,7 @@ func (k *kindTrial) rotateKeys(t *testing.T) {
 }
 
 // refusesCredential gives the client its former certificate, if it has one, and then a new one.
-func (k *kindTrial) refusesCredential(t *testing.T, stale, files string) {
+func (k keyTrial) refusesCredential(t *testing.T, stale, files string) {
 	t.Helper()
 	signsForClients := func(key model.ClusterKey) bool { return key.Certificates != "" }
 	keys := get[[]model.ClusterKey](t, k.b, "cluster", "key", "list", k.name)

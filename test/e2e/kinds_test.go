@@ -79,7 +79,8 @@ func kindBriefly(name string) func(*testing.T, *box) {
 func testPostgreSQL(t *testing.T, b *box) {
 	k := newKindTrial(t, b, "../../kinds/postgresql")
 	k.run(t, []kindStage{
-		{"create", k.create}, {"logs", k.lookInto}, {"sources", k.closeAndOpen}, {"slots", database{k}.leaveNoSlot}, {"restore", k.restore},
+		{"create", k.create}, {"logs", k.lookInto}, {"sources", sourcesTrial{k}.closeAndOpen},
+		{"slots", database{k}.leaveNoSlot}, {"restore", k.restore},
 		{"delete", k.delete},
 	})
 }

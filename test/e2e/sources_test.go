@@ -21,7 +21,7 @@ func TestSources(t *testing.T) {
 	t.Run("swarm", func(t *testing.T) { restrictSwarm(t, b, friend, stranger) })
 	t.Run("postgresql", func(t *testing.T) {
 		k := newKindTrial(t, b, "../../kinds/postgresql")
-		k.run(t, []kindStage{{"create", k.create}, {"names", k.followNames}, {"delete", k.delete}})
+		k.run(t, []kindStage{{"create", k.create}, {"names", sourcesTrial{k}.followNames}, {"delete", k.delete}})
 	})
 }
 
@@ -126,8 +126,10 @@ func restrictSwarm(t *testing.T, b *box, friend, stranger machine) {
 	k.delete(t)
 }
 
+type sourcesTrial struct{ *kindTrial }
+
 // closeAndOpen takes a few seconds.
-func (k *kindTrial) closeAndOpen(t *testing.T) {
+func (k sourcesTrial) closeAndOpen(t *testing.T) {
 	endpoint := k.endpointPort(t)
 	allow(t, k.b, k.name, "none")
 	expectConnections(t, "this machine", wiretest.Host, false, endpoint)
@@ -136,14 +138,14 @@ func (k *kindTrial) closeAndOpen(t *testing.T) {
 	expectConnections(t, "this machine", wiretest.Host, true, endpoint)
 }
 
-func (k *kindTrial) endpointPort(t *testing.T) string {
+func (k sourcesTrial) endpointPort(t *testing.T) string {
 	t.Helper()
 	_, address, _ := strings.Cut(get[model.Cluster](t, k.b, "cluster", "show", k.name).Endpoint, "://")
 	return address
 }
 
 // followNames allows a cluster that then grows and is deleted.
-func (k *kindTrial) followNames(t *testing.T) {
+func (k sourcesTrial) followNames(t *testing.T) {
 	b, endpoint := k.b, k.endpointPort(t)
 	b.refuse(t, `no cluster named "app"`, "cluster", "update", k.name, "--allowed-sources", "cluster:app")
 	b.refuse(t, "write 10.0.0.0/8", "cluster", "update", k.name, "--allowed-sources", "10.1.2.3/8")

@@ -56,7 +56,7 @@ func (p *planner) rekey(d *kind.Decision) {
 	isWorker := func(n *node) bool { return n.Spec.Pool != "" && n.Spec.Pool != model.ServiceGroup }
 	round := lifecycle.Round{
 		Version: p.View.Cluster.Keys.Version(), Steps: []string{stepRekey, stepRekeyed},
-		Started: mayHaveStarted, Prepared: p.hasPresentFiles, Work: p.rekeySteps,
+		Started: mayHaveStarted, Prepared: func(n *node) bool { return hasPresentFiles(p, n) }, Work: p.rekeySteps,
 	}
 
 	k := lifecycle.NewRekeying(p.Cluster)
@@ -76,7 +76,7 @@ func (p *planner) rekey(d *kind.Decision) {
 }
 
 // hasPresentFiles is false for a node that keeps its earlier files until it may restart.
-func (p *planner) hasPresentFiles(n *node) bool {
+func hasPresentFiles(p *planner, n *node) bool {
 	planned := p.updates[n].files
 	return len(planned) == 0 || nodestate.SameWork(planned[0], filesStep(p.cluster, n, p.scopeOf(n)))
 }

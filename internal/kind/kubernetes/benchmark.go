@@ -39,7 +39,7 @@ func auditLogLimits(node *model.VM) []argument {
 	return []argument{{"audit-log-maxsize", "100"}, {"audit-log-maxbackup", "10"}, {"audit-log-maxage", "30"}}
 }
 
-// protectFilesStep must follow kubeadm's steps, which write some of the files. It is empty for a cluster that does not follow the benchmark.
+// protectFilesStep must come after kubeadm has written its files. It is empty for a cluster that does not follow the benchmark.
 func protectFilesStep(c *model.Cluster) []plan.Step {
 	if c.Benchmark == "" {
 		return nil

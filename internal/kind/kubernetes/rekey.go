@@ -112,7 +112,8 @@ func (r rekeyer) kubeletRound() lifecycle.Round {
 	renewing := r.renewing(round)
 	round.Prepared = func(n *node) bool { return !r.renewsCertificates() || slices.Contains(renewing, n) }
 	round.Work = func(n *node) []plan.Step {
-		restart := &plan.Command{Argv: shell(rekeyKubeletScript, n.Spec.Name, kubeletFirstCert, kubeletCert), TimeoutSeconds: remedyTimeout}
+		argv := shell(rekeyKubeletScript, n.Spec.Name, kubeletFirstCert, kubeletCert)
+		restart := &plan.Command{Argv: argv, TimeoutSeconds: remedyTimeout}
 		if r.renewsCertificates() {
 			issued := r.View.Secret(kubeletSecret(n).Name)
 			restart.Stdin = slices.Concat(issued.Certificate, issued.Key)
@@ -160,7 +161,8 @@ func (r rekeyer) objectsStep(id, title string, work []string) plan.Step {
 	}
 
 	env := []string{asAdmin, "CA=" + r.keys().Version(keyCA), "CERTIFIED=" + strings.Join(certified, ",")}
-	return plan.Step{ID: id, Title: title, Command: &plan.Command{Argv: shell(rekeyObjectsScript, work...), Env: env, TimeoutSeconds: rewriteTimeout}}
+	command := &plan.Command{Argv: shell(rekeyObjectsScript, work...), Env: env, TimeoutSeconds: rewriteTimeout}
+	return plan.Step{ID: id, Title: title, Command: command}
 }
 
 // renewRestored frees the objects in a restored backup from the keys that the cluster had then.

@@ -43,7 +43,8 @@ func (w *world) keyCommand(name string, args []string) ([]string, error) {
 	case "lend":
 		maps.Copy(w.View.Secrets, w.View.Keyring().Lacking(map[string]kind.Secret{secretEncryption: {Token: args[0]}}))
 	case "secrets":
-		names := slices.DeleteFunc(slices.Sorted(maps.Keys(w.View.Secrets)), func(name string) bool { return !strings.Contains(name, args[0]) })
+		isOther := func(name string) bool { return !strings.Contains(name, args[0]) }
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(w.View.Secrets)), isOther)
 		return []string{fmt.Sprint(names)}, nil
 	}
 	return nil, nil

@@ -36,7 +36,8 @@ func (p *workerPlanner) setPlans() {
 func (p *workerPlanner) planOf(n *node, join bool) plan.Plan {
 	settings, confirm := p.settings.steps(n, images{})
 	files := n.Once(plan.Step{ID: stepFiles, Title: "Write certificates and configuration", Files: p.files})
-	steps := slices.Concat([]plan.Step{files}, trustStep(p.View, n), protectFilesStep(p.View.Cluster), runtimeSteps(*p.View, &n.State), settings)
+	steps := slices.Concat([]plan.Step{files}, trustStep(p.View, n), protectFilesStep(p.View.Cluster))
+	steps = slices.Concat(steps, runtimeSteps(*p.View, &n.State), settings)
 	if join {
 		if !hasJoined(n) {
 			steps = append(steps, p.credentialsStep(n), linkCertificateStep())

@@ -182,7 +182,7 @@ func (k *Rekeying) Conclude(step plan.Step) {
 	}
 
 	leader := k.c.Control.Leader
-	leader.Append("", nodestate.WithVariable(step, "PASS", k.c.View.Cluster.RotationPass()))
+	leader.Append("", nodestate.WithVariable(step, "PASS", model.RotationPass(k.c.View.Cluster)))
 	if !leader.Done(step.ID) {
 		k.Await(k.c.Activity(leader))
 	}
@@ -197,5 +197,5 @@ func (k *Rekeying) Report(d *kind.Decision) {
 	if n := k.c.Wanted.First(func(n *Node) bool { return !n.Member || !n.AllDone() }); n != nil {
 		k.Await(k.c.Activity(n))
 	}
-	d.Rotation = model.RotationProgress{Pass: k.c.View.Cluster.RotationPass(), WaitsFor: k.waitsFor}
+	d.Rotation = model.RotationProgress{Pass: model.RotationPass(k.c.View.Cluster), WaitsFor: k.waitsFor}
 }

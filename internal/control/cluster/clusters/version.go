@@ -66,7 +66,7 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 		if err != nil {
 			return err
 		}
-		harden(now, k, op.Harden)
+		model.Harden(now, kind.Describe(k), op.Harden)
 		if err := checkChange(tx, k, now, here, untried, img); err != nil {
 			return err
 		}
@@ -90,14 +90,6 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 
 		return store.Tasks.Put(tx, task)
 	})
-}
-
-// harden gives the new nodes of an upgrade the safeguards that cannot stop a workload, or all.
-func harden(cl *model.Cluster, k kind.Kind, all bool) {
-	cl.Hardened = cl.Hardened || all
-	if kind.Describe(k).Has(model.FeatureHardening) {
-		cl.Benchmark = cl.Benchmark.Upgraded(all)
-	}
 }
 
 // withImage returns a copy of a cluster that has another image, whose kind is k. New settings get

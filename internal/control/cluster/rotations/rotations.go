@@ -47,7 +47,8 @@ func (s *Service) Keys(_ context.Context, clusterID string) (model.ClusterKeys, 
 	all := model.ClusterKeys{Items: []model.ClusterKey{}}
 	for _, k := range offered {
 		all.Items = append(all.Items, model.ClusterKey{
-			KeyState: v.Cluster.Keys.Of(k.Name), Description: k.Description, Announced: k.Announced, Certificates: string(v.Keyring().Bundle(k.CA)),
+			KeyState: v.Cluster.Keys.Of(k.Name), Description: k.Description, Announced: k.Announced,
+			Certificates: string(v.Keyring().Bundle(k.CA)),
 		})
 	}
 	return all, err
@@ -80,7 +81,8 @@ func (s *Service) RotateKeys(ctx context.Context, clusterID string, spec model.K
 
 		cl.Keys, cl.Rotation = p.states, &model.RunningRotation{TaskID: task.ID, Goals: p.goals}
 		task.Steps[0].Warnings = p.warnings
-		task.Steps[0].Options = map[string]string{model.OptionChange: string(p.action) + " " + strings.Join(slices.Sorted(maps.Keys(p.goals)), ", ")}
+		names := strings.Join(slices.Sorted(maps.Keys(p.goals)), ", ")
+		task.Steps[0].Options = map[string]string{model.OptionChange: string(p.action) + " " + names}
 		return tasks.PutWithCluster(tx, task, cl)
 	})
 }

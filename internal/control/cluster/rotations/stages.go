@@ -39,7 +39,8 @@ func newPlan(cl *model.Cluster, offered []kind.Key, spec model.KeyRotationSpec, 
 		case key.Obstacle != nil:
 			p.warnings = append(p.warnings, *refusal(key, "stays as it is"))
 		default:
-			p.states = p.states.With(model.KeyState{Name: key.Name, Generation: state.Generation + 1, Stage: model.KeyTrusted, StartedTime: now})
+			next := model.KeyState{Name: key.Name, Generation: state.Generation + 1, Stage: model.KeyTrusted, StartedTime: now}
+			p.states = p.states.With(next)
 			p.aim(key)
 		}
 	}
@@ -105,7 +106,7 @@ func choose(cl *model.Cluster, offered []kind.Key, names []string) (chosen []kin
 // obstacle returns why the keys of a cluster with a rotation cannot leave their stages yet, or "".
 func obstacle(cl *model.Cluster) string {
 	switch seen := cl.Rotation.Progress; {
-	case seen.Pass != cl.RotationPass():
+	case seen.Pass != model.RotationPass(cl):
 		return "waiting for the nodes"
 	case seen.WaitsFor != "":
 		return seen.WaitsFor

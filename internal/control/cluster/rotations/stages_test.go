@@ -26,7 +26,7 @@ func request(cl *model.Cluster, action model.KeyAction, keys ...string) (plan, e
 }
 
 func confirm(cl *model.Cluster) {
-	cl.Rotation = cl.Rotation.With(model.RotationProgress{Pass: cl.RotationPass()})
+	cl.Rotation = cl.Rotation.With(model.RotationProgress{Pass: model.RotationPass(cl)})
 }
 
 // finish confirms stages until the task ends, and returns them.
