@@ -51,7 +51,7 @@ func TestSourcesOfAVM(t *testing.T) {
 
 	open := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpecOn(w, "h2")))
 	_, err := set(open, "none")
-	controltest.Refused(t, err, model.CodeUnsupported)
+	_ = controltest.Refused(t, err, model.CodeUnsupported)
 
 	spec := vmSpecOn(w, "h2")
 	spec.Name, spec.AllowedSources = "closed", "10.1.0.0/16, VM:on-h2"
@@ -64,7 +64,7 @@ func TestSourcesOfAVM(t *testing.T) {
 	want := "[10.1.0.0/16 " + getVM(w, open).Networks[0].IPAddress + "/32]"
 	for _, bad := range []string{"vm:on-h9", "10.1.0.1/16"} {
 		_, err = set(vm, bad)
-		controltest.Refused(t, err, model.CodeInvalidEntity)
+		_ = controltest.Refused(t, err, model.CodeInvalidEntity)
 	}
 	if got := enforced(w, vm); got != want {
 		t.Errorf("got the sources %s, want %s", got, want)
@@ -126,7 +126,7 @@ func TestSourcesOfAClusterFollowNames(t *testing.T) {
 	spec := controltest.ClusterSpec("db", 1)
 	spec.AllowedSources = "vm:on-h1"
 	_, err := s.Clusters.CreateCluster(t.Context(), w.Project, spec)
-	controltest.Refused(t, err, model.CodeInvalidEntity)
+	_ = controltest.Refused(t, err, model.CodeInvalidEntity)
 
 	first := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpecOn(w, "h1")))
 	db := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, spec))

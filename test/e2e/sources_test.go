@@ -39,7 +39,7 @@ func newVisitors(t *testing.T, b *box) (friend, stranger machine) {
 func dial(t *testing.T, from wiretest.Namespace, target string) (conn net.Conn) {
 	t.Helper()
 	from.Do(t, func() error {
-		conn, _ = net.DialTimeout("tcp", target, time.Second)
+		conn, _ = (&net.Dialer{Timeout: time.Second}).DialContext(t.Context(), "tcp", target)
 		return nil
 	})
 	return conn

@@ -13,9 +13,9 @@ import (
 	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
-func bridgesTrackConnections() bool {
+func bridgesTrackConnections(t *testing.T) bool {
 	const rule = "table bridge t { chain c { type filter hook forward priority 0; ct state established accept; }; }"
-	return exec.Command("unshare", "--net", "nft", rule).Run() == nil
+	return exec.CommandContext(t.Context(), "unshare", "--net", "nft", rule).Run() == nil
 }
 
 func succeed(t *testing.T, err error) {
@@ -49,7 +49,7 @@ func testSources(t *testing.T, host lxdtest.Host, d hypervisor.Driver, create fu
 		return d.(hypervisor.Firewall).SetSources(t.Context(), spec.ID, []model.VMNetwork{n})
 	}
 
-	if !bridgesTrackConnections() {
+	if !bridgesTrackConnections(t) {
 		if err := allow(true); err == nil {
 			t.Error("got success on a kernel without nf_conntrack_bridge, want an error")
 		}

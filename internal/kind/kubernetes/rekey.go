@@ -103,7 +103,8 @@ func (r rekeyer) controlPlaneRound() lifecycle.Round {
 
 func (r rekeyer) kubeletRound() lifecycle.Round {
 	round := lifecycle.Round{
-		Nodes: r.InCharge(r.Control, r.Wanted), Version: r.keys().Version(keyCA), Steps: []string{stepRekeyKubelet}, Started: mayHaveStarted,
+		Nodes: r.InCharge(r.Control, r.Wanted), Version: r.keys().Version(keyCA), Steps: []string{stepRekeyKubelet},
+		Started: mayHaveStarted,
 	}
 	if signer := r.keys().Of(keyServiceAccounts).InUse(); signer > 1 { // a kubelet keeps tokens for up to a day
 		round.Version += " tokens:" + strconv.Itoa(signer)

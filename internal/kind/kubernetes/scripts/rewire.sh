@@ -27,7 +27,8 @@ fi
 # A link with an address belongs to another plugin.
 for link in /sys/class/net/veth*; do
   name=${link##*/}
-  [ -e "$link" ] && [ ! -e "$link/master" ] && [ -z "$(ip -o -4 address show dev "$name")" ] || continue
-  ip link set "$name" master cni0
-  ip link set "$name" type bridge_slave hairpin on
+  if [ -e "$link" ] && [ ! -e "$link/master" ] && [ -z "$(ip -o -4 address show dev "$name")" ]; then
+    ip link set "$name" master cni0
+    ip link set "$name" type bridge_slave hairpin on
+  fi
 done
