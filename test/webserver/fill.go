@@ -88,6 +88,7 @@ func (f *filler) addHosts() {
 			if i >= 3 {
 				facts = sim.DefaultFacts(256, 512<<30, 4<<40)
 			}
+			facts.RestrictsSources = true
 			f.fleet.AddHost(name, facts)
 			f.done(f.Hosts.CreateHost(f.ctx, model.HostCreateSpec{Name: name, Address: name, AvailabilityZone: id, UsageTags: []string{model.UsageCloud}}))
 		}

@@ -28,9 +28,6 @@ export default [
       await act(page, "Create VM", { Name: "scratch", Image: "debian", Flavor: "medium" });
       await seeState(page, "Running");
 
-      await act(page, "Firewall", { "Allowed sources": "10.1.0.0/16" });
-      await see(card(page, "Details"), "10.1.0.0/16");
-
       await link(tabs(page), "Console").click();
       await see(page, "Connected to");
       await page.keyboard.type("hello there");
@@ -56,6 +53,15 @@ export default [
       await act(page, "Stop");
       await seeState(page, "Stopped");
       await remove(page, "scratch");
+    },
+  },
+  {
+    name: "an owner says who may connect to a VM",
+    as: "administrator",
+    async run(page) {
+      await visit(page, "/vms", "bastion");
+      await act(page, "Firewall", { "Allowed sources": "10.1.0.0/16" });
+      await see(card(page, "Details"), "10.1.0.0/16");
     },
   },
   {

@@ -131,7 +131,7 @@ function vmActions(vm: VM): Action[] {
     {
       label: t.vm.firewall,
       icon: ShieldCheck,
-      when: !vm.solo && (is("STOPPED") || is("STARTED")),
+      when: can("grant", vm) && !vm.solo && (is("STOPPED") || is("STARTED")),
       run: () => openDialog(<AllowedSources vm={vm} />),
     },
     protectAction(vm, "vms"),
