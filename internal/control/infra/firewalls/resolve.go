@@ -16,16 +16,22 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// project has the clusters and the VMs of a project.
+// project has the VMs of a project, and the names of its clusters by id.
 type project struct {
-	clusters []*model.Cluster
-	vms      []*model.VM
+	clusterNames map[string]string
+	vms          []*model.VM
 }
 
 func projectOf(r store.Reader, id string) (p project, err error) {
 	in := store.Query{Index: "projectId", Value: id}
-	if p.clusters, _, err = store.Clusters.List(r, in); err != nil {
+	clusters, _, err := store.Clusters.List(r, in)
+	if err != nil {
 		return p, err
+	}
+
+	p.clusterNames = map[string]string{}
+	for _, cl := range clusters {
+		p.clusterNames[cl.ID] = strings.ToLower(cl.Name)
 	}
 
 	p.vms, _, err = store.VMs.List(r, in)
@@ -34,8 +40,8 @@ func projectOf(r store.Reader, id string) (p project, err error) {
 
 // nameOf returns the entry that stands for a VM: its own, or that of its cluster.
 func (p project) nameOf(v *model.VM) sources.Object {
-	if i := slices.IndexFunc(p.clusters, func(c *model.Cluster) bool { return c.ID == v.ClusterID }); i >= 0 {
-		return sources.Object{Kind: sources.Cluster, Name: strings.ToLower(p.clusters[i].Name)}
+	if name, isNode := p.clusterNames[v.ClusterID]; isNode {
+		return sources.Object{Kind: sources.Cluster, Name: name}
 	}
 	return sources.Object{Kind: sources.VM, Name: strings.ToLower(v.Name)}
 }
