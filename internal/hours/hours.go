@@ -24,8 +24,8 @@ type Account struct {
 // MonthOf returns the name of a time's month. Names sort by time.
 func MonthOf(t time.Time) string { return t.UTC().Format("2006-01") }
 
-// Advance returns the account with the time until now, in which the project has held the given lines. It forgets old months.
-// If the clock has gone back, nothing is counted until it has caught up.
+// Advance returns a copy that also counts the held lines from Until to now, without the months that are too old.
+// If now is before Until, it counts nothing.
 func (a Account) Advance(now time.Time, held []model.QuotaLineItem) Account {
 	oldest := startOf(now).AddDate(0, -KeptMonths, 0)
 	next := Account{Until: max(a.Until, now.UnixMilli()), Months: map[string][]model.QuotaLineItem{}}
