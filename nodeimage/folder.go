@@ -17,6 +17,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/input/folderfile"
 	"github.com/pleiad/pleiad/internal/kind/declared"
+	"github.com/pleiad/pleiad/internal/vocabulary"
 	"github.com/pleiad/pleiad/kinds"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 	"github.com/pleiad/pleiad/nodeimage/internal/kindrecipe"
@@ -70,6 +71,9 @@ func findFolder(kind string) (fs.FS, error) {
 		return kinds.Folder(kind), nil
 	}
 	if _, err := os.Stat(kind); err != nil && !strings.Contains(kind, "/") {
+		if meant, found := vocabulary.Type(kind, Kinds); found {
+			return nil, fmt.Errorf("unknown node image kind %q; did you mean %s?", kind, strings.ToLower(meant))
+		}
 		return nil, fmt.Errorf("unknown node image kind %q, available: %s, or the path of a kind's folder", strings.ToUpper(kind), strings.Join(Kinds, ", "))
 	}
 	return openFolder(kind)

@@ -111,3 +111,17 @@ func completeTime(groups []string) string {
 	}
 	return fmt.Sprintf("%s %s%s %s:%s", strings.ReplaceAll(groups[0], "/", "-"), groups[1], groups[2], groups[3], groups[4])
 }
+
+// DurationText writes a duration in whole minutes as Duration reads it, such as 90m as "1h30m", and 168h as "7d".
+func DurationText(d time.Duration) string {
+	switch hours, minutes := int(d/time.Hour), int(d%time.Hour/time.Minute); {
+	case d > day && d%day == 0:
+		return fmt.Sprintf("%dd", d/day)
+	case hours == 0:
+		return fmt.Sprintf("%dm", minutes)
+	case minutes == 0:
+		return fmt.Sprintf("%dh", hours)
+	default:
+		return fmt.Sprintf("%dh%dm", hours, minutes)
+	}
+}

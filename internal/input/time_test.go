@@ -90,3 +90,11 @@ func FuzzTimes(f *testing.F) {
 		}
 	})
 }
+
+func TestDurationTextIsReadBack(t *testing.T) {
+	for _, want := range []string{"5m", "1h", "1h30m", "24h", "25h", "7d"} {
+		if d, err := Duration(want); err != nil || DurationText(d) != want {
+			t.Errorf("got %q and %v, want %q", DurationText(d), err, want)
+		}
+	}
+}

@@ -28,7 +28,7 @@ const (
 // rooms lists the packages in order. Each may import only those on earlier lines, so imports
 // cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
-	{"internal/input"},
+	{"internal/input", "internal/vocabulary"},
 	{"internal/input/userfile", "internal/input/window"},
 	{"internal/input/yamlfile", "internal/input/folderfile", "internal/input/flagvalue"},
 	{"internal/model", "internal/mask", "internal/version", "internal/server/settings"},
@@ -114,7 +114,7 @@ var rooms = [][]string{
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/clusterrule", "internal/hours", "internal/operation", "internal/option", "internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind", "internal/docker/spec"}
+var pure = []string{"internal/vocabulary", "internal/clusterrule", "internal/hours", "internal/operation", "internal/option", "internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind", "internal/docker/spec"}
 
 // impure packages lie inside pure rooms, but read files or flags.
 var impure = []string{"internal/manifest/local", "internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}
