@@ -40,6 +40,14 @@ type ClusterKind struct {
 	Features []KindFeature `json:"features,omitempty"`
 	// A command to try once 'pleiad cluster env' has set up the client.
 	Example string `json:"example,omitempty"`
+	// What 'pleiad cluster connect' starts.
+	Client ClusterClient `json:"client,omitzero"`
+	// Ports of the endpoint's address apart from the main one and that for reads.
+	OtherPorts []ClusterPort `json:"otherPorts,omitempty"`
+	// What follows the port in the URL of a login.
+	LoginPath string `json:"loginPath,omitempty"`
+	// What to know about that URL.
+	LoginAdvice string `json:"loginAdvice,omitempty"`
 }
 
 // KindFeature is something that only some cluster types have.

@@ -35,6 +35,12 @@ type IssuedLogin struct {
 	Password     string `json:"password"`
 	Endpoint     string `json:"endpoint"`
 	ReadEndpoint string `json:"readEndpoint,omitempty"`
+	// The endpoint with the user and the password, as applications take it.
+	URL string `json:"url,omitempty"`
+	// The same for the read endpoint.
+	ReadURL string `json:"readUrl,omitempty"`
+	// What to know about these URLs.
+	Advice string `json:"advice,omitempty"`
 	// CA that verifies the cluster, PEM.
 	CA string `json:"ca"`
 	// Task that completes when the nodes accept the login.

@@ -48,7 +48,7 @@ type Task struct {
 	RequestedBy string `json:"requestedBy,omitempty"`
 }
 
-// OptionChange is an option of a task's first step. It describes in words what the task changes.
+// OptionChange is an option of one of a task's steps. It describes in words what the task changes.
 const OptionChange = "change"
 
 // Step is a part of a task.

@@ -286,6 +286,7 @@ func New(cfg Config) *Controller {
 	core.Backups, imageReconciler.Types = backupCore, core.Types()
 	recorder := &audit.Recorder{Base: base, Into: cfg.Store, Replica: cfg.Replica, Export: cfg.AuditExport, Replicas: runner}
 	observed := observer.New(base, nodes.Tracker, cfg.Replica, runner.Alive, core.Types().Describe)
+	observed.BackupLimit = backupCore.Limit
 	monitor := &monitoring.Service{Base: base, Nodes: nodes, Observer: observed, Clusters: core}
 	core.AddOnInputs = map[string]func(*model.Cluster) (kind.AddOnInput, error){
 		"storage":              volumes.Input(nodes),

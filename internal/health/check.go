@@ -34,6 +34,9 @@ type Facts struct {
 	CanBackUp bool
 	// UndoIsOff is set if the installation keeps nothing that is deleted.
 	UndoIsOff bool
+	// BackupLimit is how many bytes of backups the project can keep, or 0 if that is unknown. LimitAdvice says how to raise it.
+	BackupLimit int64
+	LimitAdvice string
 }
 
 // The result of a check, and its parts.
@@ -55,7 +58,7 @@ func Check(f Facts) Report {
 	all := f.task()
 	// Nobody expects a cluster to work before it is built, or while it is being deleted.
 	if state := f.Cluster.State; state != model.ClusterCreating && Watched(f.Cluster) && !NeverReady(f.Cluster) {
-		conditions, nodes, others := f.conditions(), f.nodes(), slices.Concat(f.addOns(), f.backups(), f.undo())
+		conditions, nodes, others := f.conditions(), f.nodes(), slices.Concat(f.addOns(), f.backups(), f.backupRoom(), f.undo())
 		if causes := f.causes(); len(causes) > 0 {
 			all = slices.Concat(f.withResults(causes, slices.Concat(conditions, nodes, others)), all)
 		} else {
@@ -234,6 +237,18 @@ func (f Facts) backups() []Finding {
 		return []Finding{finding}
 	}
 	return nil
+}
+
+// backupRoom warns before a backup fails for its size. Manual backups, which include the last one before a deletion, get half of the limit.
+func (f Facts) backupRoom() []Finding {
+	newest := NewestBackup(f.Cluster, f.Backups)
+	if f.BackupLimit == 0 || newest == nil || newest.Size < f.BackupLimit/2*4/5 {
+		return nil
+	}
+
+	message := fmt.Sprintf("the newest backup has %d MiB, and the project can keep %d MiB of backups, half of that in manual ones",
+		newest.Size>>20, f.BackupLimit>>20)
+	return []Finding{note("backup", "Backups", message, "before the data grows further, ask an operator to "+f.LimitAdvice)}
 }
 
 func (f Facts) undo() []Finding {

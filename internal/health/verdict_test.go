@@ -119,3 +119,14 @@ func TestVerdictOnVMs(t *testing.T) {
 		}
 	}
 }
+
+func TestBackupsNearTheLimitGetANote(t *testing.T) {
+	f := healthy()
+	f.BackupLimit, f.LimitAdvice = 10<<30, "raise the limit"
+	for size, want := range map[int64]int{3 << 30: 0, 4 << 30: 1} {
+		f.Backups[0].Size = size
+		if report := Check(f); len(report.Findings) != want || !report.Healthy {
+			t.Errorf("%d GiB: got %+v, want a healthy cluster with %d notes", size>>30, report, want)
+		}
+	}
+}

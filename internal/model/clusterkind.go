@@ -31,6 +31,10 @@ type ClusterKind struct {
 	LoginRoles   []LoginRole        `json:"loginRoles,omitempty" doc:"Roles of the logins for applications. A type without any has no such logins."`
 	Features     []KindFeature      `json:"features,omitempty" enum:"addOns,advancedSettings,autoscaling,backups,certificates,changeLog,converged,hardening,imports,kubeconfig,labels,metrics,podCidr,registryPasswords,restoreTests,serviceCidr,sharedService,workloads"`
 	Example      string             `json:"example,omitempty" doc:"A command to try once 'pleiad cluster env' has set up the client." example:"nomad node status"`
+	Client       ClusterClient      `json:"client,omitzero" doc:"What 'pleiad cluster connect' starts."`
+	OtherPorts   []ClusterPort      `json:"otherPorts,omitempty" doc:"Ports of the endpoint's address apart from the main one and that for reads."`
+	LoginPath    string             `json:"loginPath,omitempty" doc:"What follows the port in the URL of a login." example:"/app?sslmode=require"`
+	LoginAdvice  string             `json:"loginAdvice,omitempty" doc:"What to know about that URL."`
 }
 
 // KindFeature is something that only some cluster types have.

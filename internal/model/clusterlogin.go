@@ -30,6 +30,9 @@ type IssuedLogin struct {
 	Password     string `json:"password"`
 	Endpoint     string `json:"endpoint"`
 	ReadEndpoint string `json:"readEndpoint,omitempty"`
+	URL          string `json:"url,omitempty" doc:"The endpoint with the user and the password, as applications take it."`
+	ReadURL      string `json:"readUrl,omitempty" doc:"The same for the read endpoint."`
+	Advice       string `json:"advice,omitempty" doc:"What to know about these URLs."`
 	CA           string `json:"ca" doc:"CA that verifies the cluster, PEM."`
 	TaskID       string `json:"taskId" doc:"Task that completes when the nodes accept the login."`
 }

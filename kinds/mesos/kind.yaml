@@ -156,4 +156,5 @@ access:
     LIBPROCESS_SSL_VERIFY_SERVER_CERT: "true"
     LIBPROCESS_SSL_VERIFY_IPADD: "true"
     LIBPROCESS_SSL_HOSTNAME_VALIDATION_SCHEME: openssl
+  client: {command: [curl, -K, $MESOS_CURLRC], defaultArguments: [$MESOS_URL/slaves]}
   example: curl -K "$MESOS_CURLRC" "$MESOS_URL/slaves"

@@ -125,4 +125,5 @@ access:
     NOMAD_ADDR: "{{.Cluster.URL}}"
     NOMAD_CACERT: "{{.Dir}}/ca.pem"
     CONSUL_DNS: "{{if .Settings.consul}}{{.Cluster.Endpoint}}{{end}}"
+  client: {command: [nomad], defaultArguments: [node, status]}
   example: nomad node status

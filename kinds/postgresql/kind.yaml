@@ -4,7 +4,12 @@ format: 1
 type: POSTGRESQL
 title: PostgreSQL
 description: A relational database with replicas and automatic failover.
-endpoint: {scheme: postgresql, port: 5432, readPort: 5433, check: scripts/is-primary.sh}
+endpoint:
+  scheme: postgresql
+  port: 5432
+  readPort: 5433
+  otherPorts: [{name: connection pool, port: 6432}]
+  check: scripts/is-primary.sh
 secrets:
   ca: {type: ca, commonName: postgresql, rotation: announced, description: the CA of the nodes}
   users: {type: ca, rotation: quiet, description: the CA of people's certificates}
@@ -218,4 +223,7 @@ access:
     PG_REPLICAS: >-
       host={{join "," (or .Members.replica .Members.server .Nodes.server).Addresses}}
       target_session_attrs=prefer-standby load_balance_hosts=random
+  loginPath: /app?sslmode=require
+  loginAdvice: To verify the server too, save the CA as ca.pem, and end the URL with sslmode=verify-full&sslrootcert=ca.pem.
+  client: {command: [psql]}
   example: psql

@@ -47,4 +47,5 @@ access:
   refusal: Spark has one shared secret, which lets its holder run any code on the workers
   files: {spark-defaults.conf: templates/client.conf}
   env: {SPARK_CONF_DIR: "{{.Dir}}"}
+  client: {command: [spark-sql]}
   example: spark-sql -e 'SELECT sum(id) FROM range(1000000)'

@@ -102,4 +102,5 @@ access:
     DOCKER_HOST: "{{.Cluster.URL}}"
     DOCKER_TLS_VERIFY: "1"
     DOCKER_CERT_PATH: "{{.Dir}}"
+  client: {command: [docker], defaultArguments: [node, ls]}
   example: docker node ls

@@ -137,4 +137,6 @@ access:
     VALKEY_CA: "{{.Dir}}/ca.pem"
     VALKEY_CERT: "{{.Dir}}/cert.pem"
     VALKEY_KEY: "{{.Dir}}/key.pem"
+  loginAdvice: The application must trust the CA.
+  client: {command: [valkey-cli, -u, $VALKEY_URL, --cacert, $VALKEY_CA, --cert, $VALKEY_CERT, --key, $VALKEY_KEY]}
   example: valkey-cli -u "$VALKEY_URL" --cacert "$VALKEY_CA" --cert "$VALKEY_CERT" --key "$VALKEY_KEY" ping

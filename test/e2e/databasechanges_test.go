@@ -133,6 +133,11 @@ func growValkey(t *testing.T, d database) {
 }
 
 func connectToPostgreSQL(t *testing.T, d database) {
+	pasted := get[model.IssuedLogin](t, d.b, "cluster", "login", "create", d.name, "pasted")
+	for _, url := range []string{pasted.URL, pasted.ReadURL} {
+		d.repeat(t, "in app", `env -i PATH="$PATH" psql -XqAt -c "SELECT 'in ' || current_database()" '`+url+`'`)
+	}
+
 	shop, reports := d.login(t, "shop", "writer"), d.login(t, "pg-reports", "reader")
 	d.expect(t, "pooled", shop+`sql -p 6432 -c 'CREATE TABLE orders AS SELECT 42 AS id' && echo pooled`)
 	d.expect(t, "authentication failed", shop+`PGPASSWORD=guess sql -p 6432 -c 'SELECT 1'`)

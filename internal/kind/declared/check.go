@@ -155,6 +155,12 @@ func (l *loader) checkAccess() {
 		l.checkFormat("access.files."+name, name, nameFormat)
 		l.compile("access.files."+name, a.Files[name], withSecrets)
 	}
+	if a.LoginPath != "" && !strings.ContainsAny(a.LoginPath[:1], "/?") {
+		l.errorf("access.loginPath", "must start with / or ?")
+	}
+	if len(a.Client.DefaultArguments) > 0 && len(a.Client.Command) == 0 {
+		l.errorf("access.client", "needs a command, such as [psql]")
+	}
 	if login := a.Login; login != nil {
 		l.checkFormat("access.login.field", login.Field, nameFormat)
 		l.checkFormat("access.login.variable", login.Variable, variableFormat)

@@ -51,6 +51,8 @@ func (k *Kind) Describe() model.ClusterKind {
 	s := &k.spec
 	d := model.ClusterKind{Type: s.Type, Title: s.Title, Description: s.Description, Settings: s.Settings, Example: s.Access.Example}
 	d.LoginRoles, d.Parameters = s.Access.LoginRoles, s.parameters
+	d.Client, d.OtherPorts = s.Access.Client, s.Endpoint.OtherPorts
+	d.LoginPath, d.LoginAdvice = s.Access.LoginPath, s.Access.LoginAdvice
 	for _, a := range s.Actions {
 		if a.Name == model.ActionImport { // it has a request of its own
 			continue

@@ -35,11 +35,12 @@ type spec struct {
 func init() { yamlfile.Register[spec](specFile) }
 
 type endpointSpec struct {
-	Scheme   string  `yaml:"scheme" input:"word ..63"`
-	Port     int     `yaml:"port" input:"count 1..65535"`
-	Check    *script `yaml:"check"`
-	Quorum   *script `yaml:"quorum"`
-	ReadPort int     `yaml:"readPort" input:"count 0..65535"`
+	Scheme     string              `yaml:"scheme" input:"word ..63"`
+	Port       int                 `yaml:"port" input:"count 1..65535"`
+	Check      *script             `yaml:"check"`
+	Quorum     *script             `yaml:"quorum"`
+	ReadPort   int                 `yaml:"readPort" input:"count 0..65535"`
+	OtherPorts []model.ClusterPort `yaml:"otherPorts"`
 }
 
 type secretSpec struct {
@@ -83,17 +84,20 @@ type words struct {
 }
 
 type accessSpec struct {
-	Credential  string            `yaml:"credential" input:"keyword certificate|token"`
-	Issuer      string            `yaml:"issuer"`
-	Name        string            `yaml:"name" input:"text ..1024"`
-	Lifetime    string            `yaml:"lifetime" input:"duration 1m..24h"`
-	MinimumRole model.Role        `yaml:"minimumRole" input:"keyword viewer|contributor|owner"`
-	Refusal     string            `yaml:"refusal" input:"text ..1024"`
-	Env         map[string]string `yaml:"env" input:"text"`
-	Files       map[string]string `yaml:"files" input:"text"`
-	Login       *loginSpec        `yaml:"login"`
-	LoginRoles  []model.LoginRole `yaml:"loginRoles"`
-	Example     string            `yaml:"example" input:"text ..1024"`
+	Credential  string              `yaml:"credential" input:"keyword certificate|token"`
+	Issuer      string              `yaml:"issuer"`
+	Name        string              `yaml:"name" input:"text ..1024"`
+	Lifetime    string              `yaml:"lifetime" input:"duration 1m..24h"`
+	MinimumRole model.Role          `yaml:"minimumRole" input:"keyword viewer|contributor|owner"`
+	Refusal     string              `yaml:"refusal" input:"text ..1024"`
+	Env         map[string]string   `yaml:"env" input:"text"`
+	Files       map[string]string   `yaml:"files" input:"text"`
+	Login       *loginSpec          `yaml:"login"`
+	LoginRoles  []model.LoginRole   `yaml:"loginRoles"`
+	LoginPath   string              `yaml:"loginPath" input:"text ..255"`
+	LoginAdvice string              `yaml:"loginAdvice" input:"text ..1024"`
+	Client      model.ClusterClient `yaml:"client"`
+	Example     string              `yaml:"example" input:"text ..1024"`
 }
 
 type loginSpec struct {

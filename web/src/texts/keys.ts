@@ -3,6 +3,8 @@
 export const loginTexts = {
   summary: "A login lets an application connect with a password, until you revoke it.",
   add: "Add login",
+  url: "URL",
+  readUrl: "URL for reads",
   user: "User",
   password: "Password",
   created: (name: string) => `Login ${name}`,

@@ -98,8 +98,8 @@ func (s *Service) Events(clusterID string) ([]model.ClusterEvent, error) {
 // eventsOf returns the start and the end of a task, or only the end if it had just one step.
 func eventsOf(t *model.Task) []model.ClusterEvent {
 	change := ""
-	if len(t.Steps) > 0 && t.Steps[0].Options[model.OptionChange] != "" {
-		change = " (" + t.Steps[0].Options[model.OptionChange] + ")"
+	if i := slices.IndexFunc(t.Steps, func(s model.Step) bool { return s.Options[model.OptionChange] != "" }); i >= 0 {
+		change = " (" + t.Steps[i].Options[model.OptionChange] + ")"
 	}
 	start := model.ClusterEvent{Time: t.QueuedTime, Type: "task", Level: "info", Subject: t.Operation, Message: "started" + change, TaskID: t.ID, User: t.RequestedBy}
 	if !t.State.Finished() {

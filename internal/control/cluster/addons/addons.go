@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -43,7 +44,10 @@ func (s *Service) ChangeAddOns(ctx context.Context, id string, change model.AddO
 		if err := Store(tx, s.Ledger, *cl, change); err != nil {
 			return err
 		}
-		return errors.Join(tasks.SetProject(tx, task, cl.ProjectID), store.Tasks.Put(tx, task))
+		if err := tasks.SetProject(tx, task, cl.ProjectID); err != nil {
+			return err
+		}
+		return history.PutTask(tx, task)
 	})
 }
 

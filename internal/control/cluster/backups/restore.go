@@ -5,8 +5,10 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
@@ -57,6 +59,14 @@ type restoration struct {
 	// replacesVolumes is set if the volumes that still exist get their contents from the backup too.
 	replacesVolumes bool
 	warnings        []model.Error
+}
+
+// String says to which state the cluster returns.
+func (r *restoration) String() string {
+	if target := r.running.Target; target.Time != 0 {
+		return "to " + time.UnixMilli(target.Time).UTC().Format(time.DateTime) + " UTC, from backup " + r.backup.Name
+	}
+	return "to backup " + r.backup.Name
 }
 
 // planner is kind.Restorer.PlanRestore or kind.Recoverer.PlanRebuild.
@@ -124,6 +134,7 @@ func (c *Core) startRestore(ctx context.Context, w tasks.Writer, r *restoration,
 	}
 	tasks.SetStep(task, stepVerify, model.TaskCompleted, b.Name+"; "+why, nil, c.Now())
 	task.Steps[0].Warnings = r.warnings
+	history.Describe(task, r.String())
 	backUp, err := c.PlanLast(ctx, cl.ID, model.PrecedesRestore, !r.backsUp)
 	if err != nil {
 		return nil, err

@@ -2,9 +2,9 @@ package backups
 
 import (
 	"context"
-	"errors"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/projectrules"
 	"github.com/pleiad/pleiad/internal/kind"
@@ -61,6 +61,9 @@ func (s *Service) SetBackupSchedule(ctx context.Context, clusterID string, sched
 		if err := tasks.SetProject(tx, task, cl.ProjectID); err != nil {
 			return err
 		}
-		return errors.Join(store.Clusters.Put(tx, cl), store.Tasks.Put(tx, task))
+		if err := store.Clusters.Put(tx, cl); err != nil {
+			return err
+		}
+		return history.PutTask(tx, task)
 	})
 }

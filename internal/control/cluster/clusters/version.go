@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/conversions"
@@ -88,7 +89,7 @@ func (s *Service) ChangeClusterVersion(ctx context.Context, id string, op model.
 			return err
 		}
 
-		return store.Tasks.Put(tx, task)
+		return history.PutTask(tx, task)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -50,7 +51,12 @@ func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.
 		if err != nil {
 			return err
 		}
-		if issued.Role, err = s.chooseRole(cl, spec.Role); err != nil {
+		k, err := s.KindOf(cl)
+		if err != nil {
+			return err
+		}
+		described := kind.Describe(k)
+		if issued.Role, err = chooseRole(described, cl, spec.Role); err != nil {
 			return err
 		}
 		if err := checkRoom(cl, spec.Name); err != nil {
@@ -68,6 +74,8 @@ func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.
 			return err
 		}
 		issued.Endpoint, issued.ReadEndpoint = cl.Endpoint, cl.ExtendedProperties[model.PropertyReadEndpoint]
+		issued.URL, issued.ReadURL = urlOf(issued, issued.Endpoint, described), urlOf(issued, issued.ReadEndpoint, described)
+		issued.Advice = described.LoginAdvice
 		issued.CA = string(kind.Keyring{States: cl.Keys, Stored: secrets.Secrets}.Bundle(caSecret))
 		cl.Logins = append(slices.Clip(cl.Logins), issued.ClusterLogin)
 		return tasks.PutWithCluster(tx, task, cl)
@@ -89,13 +97,18 @@ func (s *Service) newTask(operation, clusterID, login string) *model.Task {
 	return task
 }
 
-func (s *Service) chooseRole(cl *model.Cluster, given string) (string, error) {
-	k, err := s.KindOf(cl)
-	if err != nil {
-		return "", err
+// urlOf puts a login into the URL of an endpoint. It returns "" if the cluster has no such endpoint.
+func urlOf(login *model.IssuedLogin, endpoint string, k model.ClusterKind) string {
+	scheme, address, found := strings.Cut(endpoint, "://")
+	if !found {
+		return ""
 	}
+	return scheme + "://" + url.UserPassword(login.User, login.Password).String() + "@" + address + k.LoginPath
+}
+
+func chooseRole(k model.ClusterKind, cl *model.Cluster, given string) (string, error) {
 	var names []string
-	for _, r := range kind.Describe(k).LoginRoles {
+	for _, r := range k.LoginRoles {
 		names = append(names, r.Name)
 	}
 	if len(names) == 0 {

@@ -41,6 +41,9 @@ var overdueClusters = store.NewCollection("overdue-clusters", store.Schema[overd
 // Observer adds the time of their last confirmation to the conditions of clusters.
 type Observer struct {
 	tasks.Base
+	// BackupLimit returns how many bytes of backups a project can keep, and how to raise that. It may be nil.
+	BackupLimit func() (bytes int64, advice string, err error)
+
 	tracker  *nodes.Tracker
 	replica  string
 	alive    func() ([]string, error)

@@ -34,6 +34,9 @@ func (o *Observer) Check(id string) (model.HealthReport, error) {
 
 	settings, _, err := store.Deployments.List(o.Store, store.Query{})
 	f.UndoIsOff = len(settings) > 0 && settings[0].UndoDays == 0
+	if err == nil && o.BackupLimit != nil {
+		f.BackupLimit, f.LimitAdvice, err = o.BackupLimit()
+	}
 	return health.Check(f), err
 }
 

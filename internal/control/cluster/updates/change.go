@@ -42,8 +42,6 @@ func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateS
 	)
 }
 
-func (c *change) String() string { return strings.Join(slices.Concat(c.rolling, c.disks), ", ") }
-
 func (c *change) setSettings(values map[string]string) error {
 	values, err := c.kind.RespellSettings(values)
 	if err != nil {
@@ -164,9 +162,6 @@ func (c *change) setDisks(spec model.ClusterUpdateSpec) error {
 	}
 	if c.grows = spec.DataDiskGB != 0; c.grows {
 		c.after.DataDiskGB, c.disks = size, append(c.disks, fmt.Sprintf("data disks from %d to %d GB", was, size))
-	}
-	if limit != nil {
-		c.disks = append(c.disks, fmt.Sprintf("limit of the data disks from %d to %d GB", c.before.DataDiskLimitGB, *limit))
 	}
 	return nil
 }

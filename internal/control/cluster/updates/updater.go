@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
@@ -144,9 +145,6 @@ func (u Updater) newTask(c *change) (task *model.Task, err error) {
 		task = u.CompletedTask(model.OpUpdateCluster, entity)
 		task.Steps[0].Warnings = pendingWarnings(c.before)
 	}
-	if text := c.String(); text != "" {
-		task.Steps[0].Options = map[string]string{model.OptionChange: text}
-	}
 	k, err := u.Clusters.KindOf(c.after)
 	if err == nil && c.grows {
 		task.Steps[0].Warnings = u.BackupWarnings(k, c.after)
@@ -183,5 +181,8 @@ func (u Updater) begin(tx *store.Tx, c *change, task *model.Task) error {
 			return err
 		}
 	}
-	return tasks.PutWithCluster(tx, task, cl)
+	if err := tasks.PutWithCluster(tx, task, cl); err != nil {
+		return err
+	}
+	return history.PutTask(tx, task, slices.Concat(c.rolling, c.disks)...)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/policy"
@@ -113,7 +114,7 @@ var scopes = map[string]scope{
 func (s *Service) SetRoles(ctx context.Context, operation, noun, id string, change func([]model.RoleBinding) []model.RoleBinding) (*model.Task, error) {
 	task := s.CompletedTask(operation, model.Entity{ID: id, Kind: noun})
 	return task, s.UpdateLedgers(ctx, func(tx *store.Tx) error {
-		return scopes[noun].edit(tx, id, func(a access) error {
+		err := scopes[noun].edit(tx, id, func(a access) error {
 			*a.bindings = change(*a.bindings)
 			a.revokeCreator(operation, change)
 			if task.TenantID = a.tenantID; a.projectID != "" {
@@ -121,12 +122,13 @@ func (s *Service) SetRoles(ctx context.Context, operation, noun, id string, chan
 					return err
 				}
 			}
-			if err := policy.ValidateBindings(noun, *a.bindings); err != nil {
-				return err
-			}
-
-			return store.Tasks.Put(tx, task)
+			return policy.ValidateBindings(noun, *a.bindings)
 		})
+		if err != nil {
+			return err
+		}
+
+		return history.PutTask(tx, task)
 	})
 }
 

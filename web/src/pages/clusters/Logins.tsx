@@ -102,12 +102,15 @@ function Issued({ cluster, login }: { cluster: Cluster; login: Schema["IssuedLog
       <Notice tone="warn" title={text.once} />
       <Facts
         facts={[
+          [text.url, login.url && <Copyable text={login.url} />],
+          [text.readUrl, login.readUrl && <Copyable text={login.readUrl} />],
           [text.user, <Copyable text={login.user} />],
           [text.password, <Copyable text={login.password} />],
           [t.field.endpoint, <Copyable text={login.endpoint} />],
           [t.readEndpoint, login.readEndpoint && <Copyable text={login.readEndpoint} />],
         ]}
       />
+      {login.advice && <p>{login.advice}</p>}
       <Button icon={Download} onClick={download}>
         {text.downloadCA}
       </Button>
