@@ -9,6 +9,15 @@ portable: ## compile and lint the command line for macOS and Windows
 	@hack/install lint
 	hack/lint-code other-systems
 
+.PHONY: test-windows
+test-windows: go ## use the command line for Windows under Debian 13's Wine
+	@hack/install fresh test
+	test/install/wine.sh dist/wine
+	GOGC=400 GOOS=windows GOARCH=amd64 go build -ldflags "$(LDFLAGS)" -o bin/windows/ ./cmd/pleiad
+	GOGC=400 go build -ldflags "$(LDFLAGS)" -o bin/webserver ./test/webserver
+	PLEIAD_WINE=$(CURDIR)/dist/wine PLEIAD_WINDOWS=$(CURDIR)/bin/windows/pleiad.exe PLEIAD_WEBSERVER=$(CURDIR)/bin/webserver \
+		$(TEST) -count=1 -exec $(CURDIR)/test/install/offline.sh -v -run TestWindows ./test/install
+
 .PHONY: race
 race: go ## run the heavy unit tests with the race detector
 	@hack/install test image

@@ -333,6 +333,13 @@ targets:
     paths: cmd/pleiad/ internal/cli/
     check: go.mod internal/cli/*{windows,darwin,other}
 
+  - target: test-windows
+    shows: the command line for Windows logs in, uploads, creates a cluster and writes a kubeconfig, under Wine
+    protects: installation
+    days: 30
+    minutes: 10
+    paths: cmd/pleiad/ internal/cli/ test/install/{windows_,wine,offline}
+
   - target: test-install
     shows: the `.deb`, the `.rpm` and `go install` on Debian 13 with systemd, up to a cluster from a terminal and from Chromium
     protects: installation

@@ -18,7 +18,7 @@ var clientPackages = []string{
 	"internal/quota", "internal/retry", "internal/retry/failover", "internal/version", "nodeimage/archive",
 	"internal/input/cloudsfile", "internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata", "internal/input/userfile",
 	"internal/manifest", "internal/manifest/local", "internal/mask", "internal/operation", "internal/option", "internal/input/window",
-	"internal/input/sources",
+	"internal/input/sources", "internal/vocabulary",
 	// for "kind init" and "kind check"
 	"internal/kind/declared", "internal/kind/diskspace", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
 	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/programs", "internal/kind/shellcode", "internal/kind/simulation", "internal/input/yamlfile", "kinds",

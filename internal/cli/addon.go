@@ -137,7 +137,7 @@ func addOnShow(s *session) *cobra.Command {
 			return err
 		}
 		s.out.say("")
-		return printTable(s.out.w, []column[types.AddOnValue]{
+		return printTable(s.out, []column[types.AddOnValue]{
 			{"Name", func(v types.AddOnValue) string { return a.Name + "." + v.Name }},
 			{"Value", func(v types.AddOnValue) string { return cmp.Or(a.Status.Values[v.Name], v.Default) }},
 			{"Description", func(v types.AddOnValue) string { return v.Description }},

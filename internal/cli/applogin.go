@@ -54,10 +54,9 @@ func clusterLoginCreate(s *session) *cobra.Command {
 			return err
 		}
 		// The password comes first, because the login exists even if the wait fails.
-		if err := printObject(s.out, issuedLoginColumns, *login); err != nil {
+		if err := printLogin(s.out, login, found.Name); err != nil {
 			return err
 		}
-		s.out.say("\nSave the password now: Pleiad does not show it again. \"pleiad cluster ca %s\" prints the CA.", found.Name)
 		task, err := api.Tasks.Get(ctx, login.TaskID)
 		if err != nil {
 			return err
@@ -66,10 +65,31 @@ func clusterLoginCreate(s *session) *cobra.Command {
 		return err
 	})
 	c.Use, c.Args = "create CLUSTER NAME", args(2, 2)
-	c.Long = "Create a user with a password, and wait until all nodes accept it. It is valid until you delete it."
+	c.Long = "Create a user with a password, print its URL, and wait until all nodes accept it.\nIt is valid until you delete it."
 	c.Example = "  pleiad cluster login create db shop\n  pleiad cluster login create db reports --role reader -o json"
 	c.Flags().StringVar(&role, "role", "", "one `ROLE` of the login roles in \"pleiad kind show\" (default: the first)")
 	return c
+}
+
+// printLogin gives people the URL first, and then its parts.
+func printLogin(out *printer, login *types.IssuedLogin, cluster string) error {
+	columns := issuedLoginColumns
+	if out.format == formatTable && login.URL != "" {
+		columns = append([]column[types.IssuedLogin]{
+			{"URL", func(l types.IssuedLogin) string { return l.URL }},
+			{"URL for reads", func(l types.IssuedLogin) string { return l.ReadURL }},
+		}, columns[:3]...)
+	}
+	if err := printObject(out, columns, *login); err != nil {
+		return err
+	}
+
+	out.say("\nSave the password now: Pleiad does not show it again.")
+	if login.Advice != "" {
+		out.say("%s", oneLine(login.Advice))
+	}
+	out.say("\"pleiad cluster ca %s\" prints the CA.", cluster)
+	return nil
 }
 
 func clusterLoginDelete(s *session) *cobra.Command {

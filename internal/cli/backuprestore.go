@@ -218,6 +218,11 @@ type period struct {
 	Until     int64  `json:"until"`
 }
 
+// fromText returns the first whole second.
+func (p period) fromText() string { return timeText(p.From + 999) }
+
+func (p period) untilText() string { return timeText(max(p.Until, p.From+999)) }
+
 func periodsOf(backups []types.ClusterBackup) (all []period) {
 	last := ""
 	for _, b := range backups {
@@ -249,8 +254,8 @@ func backupTimes(s *session) *cobra.Command {
 			_, _ = fmt.Fprintln(s.env.Stderr, "No changes are saved. That needs a type such as POSTGRESQL, the schedule, and a first backup.")
 		}
 		return printList(s.out, []column[period]{
-			{"From", func(p period) string { return timeText(p.From + 999) }}, // the first whole second
-			{"Until", func(p period) string { return timeText(max(p.Until, p.From+999)) }},
+			{"From", period.fromText},
+			{"Until", period.untilText},
 			{"Cluster ID", func(p period) string { return p.ClusterID }},
 		}, periods, nil)
 	})

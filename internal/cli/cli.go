@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/internal/cli/clierr"
+	"github.com/pleiad/pleiad/internal/cli/guess"
 )
 
 // Exit codes of Run. The help topic exit-codes explains them.
@@ -45,15 +47,34 @@ type Env struct {
 // Run does not catch signals, so an interrupt ends a question or a short command at once.
 // Commands that have to clean up catch signals themselves.
 func Run(ctx context.Context, env Env, args []string, extra ...*cobra.Command) int {
+	code, meant := execute(ctx, env, args, extra, true)
+	if meant == nil {
+		return code
+	}
+
+	fmt.Fprint(env.Stderr, noteOn(*meant))
+	code, _ = execute(ctx, env, meant.Args, nil, false)
+	return code
+}
+
+// execute runs a command line. If that does not work as typed, it can return a guess to run instead.
+func execute(ctx context.Context, env Env, args []string, extra []*cobra.Command, mayGuess bool) (code int, meant *guess.Guess) {
 	root, s := newRoot(env, extra)
 	defer s.close()
 	readLeniently(root)
 	root.SetArgs(args)
+
 	start := time.Now()
 	cmd, err := root.ExecuteContextC(ctx)
-	code := s.report(cmd, err)
+
+	guesses := guessesFor(s, cmd, args, err)
+	if mayGuess && mayRun(guesses) && !slices.ContainsFunc(extra, guesses[0].IsIn) {
+		return 0, &guesses[0]
+	}
+
+	code = s.report(cmd, withGuesses(err, guesses))
 	s.log.recordExit(cmd, time.Since(start), code, err)
-	return code
+	return code, nil
 }
 
 // New returns the root command, e.g. to generate documentation. Executing it
@@ -80,7 +101,7 @@ func newRoot(env Env, extra []*cobra.Command) (*cobra.Command, *session) {
 Is the server new? "pleiad setup" leads you from there to your first cluster.
 
 To use a server that is set up, choose it with "pleiad target set URL" and log in with
-"pleiad target login".`,
+"pleiad target login". "pleiad status" then shows what needs attention.`,
 		Example: `  sudo pleiad setup
   pleiad cluster create --name demo --type KUBERNETES --worker-count 2
   pleiad cluster kubeconfig demo --merge`,
@@ -111,10 +132,11 @@ To use a server that is set up, choose it with "pleiad target set URL" and log i
 	root.Flags().BoolVarP(&s.flags.nonInteractive, "non-interactive", "n", false, nonInteractive)
 	root.Flags().StringVarP(&s.flags.logFile, "log-file", "l", "", "append a log of commands and tasks to `FILE`")
 	root.Flags().BoolVarP(&s.flags.detail, "detail", "d", false, "print the target, tenant and project first")
-	root.PersistentFlags().StringVarP(&s.flags.output, "output", "o", "", "print as `FORMAT`: json, yaml or table")
+	root.PersistentFlags().StringVarP(&s.flags.output, "output", "o", "", "print as `FORMAT`: json, yaml, table, or wide for a table with all columns")
 	root.PersistentFlags().BoolVarP(&s.flags.yes, "yes", "y", false, "confirm the loss of data without being asked")
 	root.PersistentFlags().BoolVar(&s.flags.nonInteractive, "non-interactive", false, nonInteractive)
-	must(root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"json", "yaml", "table"}, cobra.ShellCompDirectiveNoFileComp)))
+	formats := cobra.FixedCompletions([]string{"json", "yaml", "table", "wide"}, cobra.ShellCompDirectiveNoFileComp)
+	must(root.RegisterFlagCompletionFunc("output", formats))
 
 	// Each group lists its nouns in the API's order, then its other commands. The help sorts them by name.
 	addCommands(root, s, extra)
@@ -150,6 +172,8 @@ func addCommands(root *cobra.Command, s *session, extra []*cobra.Command) {
 			add(group, command(s))
 		}
 	}
+	addWatchFlags(s, root)
+	acceptNames(root)
 	for _, c := range extra {
 		add(forOperators, c)
 	}
@@ -170,8 +194,7 @@ func runGroup(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return c.Help()
 	}
-	c.SuggestionsMinimumDistance = 2
-	return unknownCommandError{parent: c.CommandPath(), name: args[0], suggestions: c.SuggestionsFor(args[0])}
+	return unknownCommandError{parent: c.CommandPath(), name: args[0]}
 }
 
 // usageError means that the command line is wrong or incomplete.
@@ -179,17 +202,10 @@ type usageError = clierr.UsageError
 
 func usagef(format string, args ...any) error { return clierr.Usagef(format, args...) }
 
-type unknownCommandError struct {
-	parent, name string
-	suggestions  []string
-}
+type unknownCommandError struct{ parent, name string }
 
 func (e unknownCommandError) Error() string {
-	s := fmt.Sprintf("unknown command %q for %q", e.name, e.parent)
-	if len(e.suggestions) > 0 {
-		s += "; did you mean " + strings.Join(e.suggestions, " or ") + "?"
-	}
-	return s
+	return fmt.Sprintf("unknown command %q for %q", e.name, e.parent)
 }
 
 // errCancelled means that the user answered "no". The command did nothing, and that is not a failure.

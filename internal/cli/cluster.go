@@ -5,14 +5,11 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/cli/convert"
-	"github.com/pleiad/pleiad/internal/model"
 )
 
 var clusterColumns = []column[types.Cluster]{
@@ -36,57 +33,21 @@ var clusters = resource[types.Cluster, client.Clusters]{
 		{"Endpoint", func(c types.Cluster) string { return c.Endpoint }},
 		{"Error", func(c types.Cluster) string { return c.ErrorReason }},
 		{"Properties", func(c types.Cluster) string { return pairsText(c.ExtendedProperties) }},
-		{"Conditions", func(c types.Cluster) string { return observedText(c.Conditions, time.Now()) }},
+		{"Conditions", func(c types.Cluster) string { return conditionsText(c.Conditions) }},
 		{"Current task", func(c types.Cluster) string { return c.TaskID }},
 	}, egressColumns(func(c types.Cluster) types.Egress { return c.Egress }), []column[types.Cluster]{
 		{"Add-ons", addOnsText},
 		{"Root disks", func(c types.Cluster) string { return strconv.Itoa(c.NodeDiskGB()) + " GB" }},
 	}),
-	scripted:  map[string]func(types.Cluster) string{"Conditions": func(c types.Cluster) string { return conditionsText(c.Conditions) }},
-	forPeople: companyColumns(func(c types.Cluster) types.Egress { return c.Egress }, func(c types.Cluster) []string { return c.PasswordsFor }),
-	optional:  []column[types.Cluster]{clusterReadyNodes, clusterOperations, clusterOutdated},
-	verdict:   verdict[types.Cluster]{func(c types.Cluster) *types.Health { return c.Health }, "run 'pleiad cluster check %s'"},
-	fetched:   rolesColumn,
-	state:     func(c types.Cluster) string { return string(c.State) },
-	list:      client.Clusters.List,
-	get:       client.Clusters.Get,
-	remove:    client.Clusters.Delete,
-	protect:   client.Clusters.Protect,
-	tasks:     client.Clusters.Tasks,
-}
-
-// clusterChoices are the values that only some clusters have.
-var clusterChoices = slices.Concat([]column[types.Cluster]{
-	{"In progress", operationsText},
-	{"Data disks", func(c types.Cluster) string { return gigabytesText(c.DataDiskGB) }},
-	{"Settings", func(c types.Cluster) string { return pairsText(c.Settings) }},
-	{"Restore test", lastRestoreText},
-}, optionColumns(), []column[types.Cluster]{
-	clusterOutdated,
-})
-
-var clusterOutdated = column[types.Cluster]{"Outdated by", func(c types.Cluster) string { return newerText(c.NewerImage) }}
-
-// printCluster prints the details of a cluster, for people in the words of its type.
-func printCluster(ctx context.Context, out *printer, api *client.Client, c *types.Cluster) error {
-	if out.format != formatTable {
-		return clusters.print(out, *c)
-	}
-	k, err := kindOf(ctx, api, c)
-	if err != nil { // a cluster whose type is broken needs to be shown most
-		k = assumedKind(string(c.Type))
-	}
-	var details []column[types.Cluster]
-	for _, d := range slices.Concat(clusters.details, clusters.forPeople, clusterChoices) {
-		if service := k.RoleIn(types.GroupService); d.title == "Etcd" && service != nil {
-			d.title = capitalized(service.Name)
-		}
-		if d.title == "Endpoint" {
-			details = append(details, column[types.Cluster]{"Roles", func(c types.Cluster) string { return roleCountsText(k, &c) }})
-		}
-		details = append(details, d)
-	}
-	return printObject(out, details, *c)
+	verdict:    verdict[types.Cluster]{func(c types.Cluster) *types.Health { return c.Health }, "run 'pleiad cluster check %s'"},
+	people:     clusterListing,
+	everywhere: everywhere[types.Cluster]{kindCluster, func(v types.Cluster) string { return v.ProjectID }},
+	state:      func(c types.Cluster) string { return string(c.State) },
+	list:       client.Clusters.List,
+	get:        client.Clusters.Get,
+	remove:     client.Clusters.Delete,
+	protect:    client.Clusters.Protect,
+	tasks:      client.Clusters.Tasks,
 }
 
 func clusterTypes(s *session) cobra.CompletionFunc {
@@ -98,50 +59,9 @@ func init() { register(forTenants, clusterCommand) }
 func clusterCommand(s *session) *cobra.Command {
 	return clusters.command(s, clusterCreate(s), clusterDelete(s), clusterShow(s), clusterCheck(s), clusterVMs(s), clusterUpdate(s), clusterResize(s), clusterPool(s), clusterChangeVersion(s), clusterResume(s), clusterRecover(s),
 		clusterAddOn(s), clusterCA(s), clusterKubeconfig(s), clusterCredential(s), clusterEnv(s), clusterDockerEnv(s), clusterCertToFile(s), clusterBackupCommand(s),
-		clusterImport(s),
+		clusterImport(s), clusterConnect(s),
 		clusterRun(s), clusterHistory(s), clusterSupportBundle(s), clusterLogins(s), clusterKeys(s),
 		clusters.action(s, "trigger-maintenance", "Check and repair a cluster now", client.Clusters.TriggerMaintenance))
-}
-
-// shownCluster is a cluster and its VMs in one document. An embedded types.Cluster would encode only itself.
-type shownCluster struct {
-	model.Cluster
-	VMs []types.VM `json:"vms"`
-}
-
-func clusterShow(s *session) *cobra.Command {
-	return clusters.objectCommand(s, "show", "Show a cluster and its control plane", func(ctx context.Context, api *client.Client, args []string) error {
-		found, err := clusters.find(ctx, s, args[0])
-		if err != nil {
-			return err
-		}
-		nodes, err := api.Clusters.VMs(ctx, found.ID)
-		if err != nil {
-			return err
-		}
-		if s.out.format.structured() {
-			return s.out.printDocument(shownCluster{convert.To[model.Cluster](found), nodes})
-		}
-		if err := printCluster(ctx, s.out, api, found); err != nil {
-			return err
-		}
-		var controlPlane []types.VM
-		for _, v := range nodes {
-			if v.Pool == "" || v.Pool == types.ServiceGroup { // all workers are in other pools
-				controlPlane = append(controlPlane, v)
-			}
-		}
-		columns := []column[types.VM]{
-			{"VM ID", func(v types.VM) string { return v.ID }},
-			{"VM Name", func(v types.VM) string { return v.Name }},
-			{"VM IP", addressOf},
-		}
-		if s.out.format == formatBare {
-			return printList(s.out, columns, controlPlane, nil)
-		}
-		s.out.say("")
-		return printTable(s.out.w, append(columns, readinessColumn(found)), controlPlane)
-	})
 }
 
 // etcdText describes where a cluster's etcd runs, unless that is on the control plane.

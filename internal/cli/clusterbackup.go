@@ -47,11 +47,13 @@ var clusterBackups = resource[types.ClusterBackup, client.Backups]{
 		{"Increment of", func(b types.ClusterBackup) string { return b.BaseID }},
 		{"Deletion protection", func(v types.ClusterBackup) string { return onText(v.DeletionProtection) }},
 	},
-	forPeople: append([]column[types.ClusterBackup]{{"Expires", expiryText}}, originalColumns...),
-	list:      client.Backups.List,
-	get:       client.Backups.Get,
-	remove:    client.Backups.Delete,
-	protect:   client.Backups.Protect,
+	forPeople:  append([]column[types.ClusterBackup]{{"Expires", expiryText}}, originalColumns...),
+	people:     backupListing,
+	everywhere: everywhere[types.ClusterBackup]{kindBackup, func(v types.ClusterBackup) string { return v.ProjectID }},
+	list:       client.Backups.List,
+	get:        client.Backups.Get,
+	remove:     client.Backups.Delete,
+	protect:    client.Backups.Protect,
 }
 
 func clusterBackupCommand(s *session) *cobra.Command {
@@ -97,7 +99,7 @@ func backupShow(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := clusterBackups.print(s.out, *b); err != nil || s.out.format != formatTable {
+		if err := clusterBackups.print(ctx, s, *b); err != nil || s.out.format != formatTable {
 			return err
 		}
 
@@ -118,7 +120,8 @@ func backupList(s *session) *cobra.Command {
 		var found []types.ClusterBackup
 		table := clusterBackups
 		if deleted {
-			table.columns = deletedColumns
+			table.columns, table.people.columns = deletedColumns, nil
+			table.everywhere.kind = "" // these columns have the project
 			found, err = backupsOfDeleted(ctx, s, api)
 		} else {
 			found, err = clusterBackups.listAll(ctx, s)
@@ -130,11 +133,12 @@ func backupList(s *session) *cobra.Command {
 		if len(args) > 0 { // the cluster may have been deleted, so do not look it up
 			found = slices.DeleteFunc(found, func(b types.ClusterBackup) bool { return b.ClusterID != args[0] && b.ClusterName != args[0] })
 		}
-		return table.printAll(s.out, found)
+		return table.printAll(ctx, s, found)
 	})
 	c.Use, c.Args = "list [CLUSTER]", args(0, 1)
 	c.Example = "  pleiad cluster backup list demo\n  pleiad cluster backup list --deleted"
 	c.Flags().BoolVar(&deleted, "deleted", false, "list the backups of deleted clusters in all projects, also in deleted ones")
+	s.scope.addEverywhereFlag(c)
 	c.MarkFlagsMutuallyExclusive("deleted", "project")
 	return c
 }

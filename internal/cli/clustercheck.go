@@ -48,7 +48,8 @@ func clusterCheck(s *session) *cobra.Command {
 project. The exit code is 4 if there is a problem. Notes do not count as problems.
 
 With -n, each finding is a line: cluster, severity, kind, subject, message and action.`
-	c.Example = "  pleiad cluster check\n  pleiad cluster check demo -o json"
+	c.Example = "  pleiad cluster check\n  pleiad cluster check --all-projects\n  pleiad cluster check demo -o json"
+	s.scope.addEverywhereFlag(c)
 	return c
 }
 
@@ -163,8 +164,11 @@ func clusterVMs(s *session) *cobra.Command {
 		}
 		shown := vms
 		shown.verdict = verdict[types.VM]{} // the readiness says more
-		shown.optional = append(slices.Clip(vms.optional), readinessColumn(found), column[types.VM]{"Duty", func(v types.VM) string { return v.Duty }})
-		return shown.printAll(s.out, nodes)
+		shown.people.columns = func(d *directory) []column[types.VM] {
+			columns := slices.DeleteFunc(vmListing.columns(d), func(c column[types.VM]) bool { return c.title == "Health" || c.title == "Cluster ID" })
+			return slices.Insert(columns, 2, readinessColumn(found), column[types.VM]{"Duty", func(v types.VM) string { return v.Duty }})
+		}
+		return shown.printAll(ctx, s, nodes)
 	})
 	c.Aliases = []string{"list_vms"}
 	return c

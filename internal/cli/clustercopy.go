@@ -94,5 +94,5 @@ func printDifferences(s *session, all []types.CopyDifference) error {
 	if _, err := fmt.Fprintln(s.env.Stderr, always); err != nil {
 		return err
 	}
-	return printTable(s.env.Stderr, differenceColumns, all)
+	return printTable(&printer{w: s.env.Stderr}, differenceColumns, all)
 }

@@ -86,6 +86,7 @@ settings of a type, with their defaults.`,
 		if !flags.noWait && s.out.format == formatTable {
 			shell := thisMachine(s.env.Getenv).Shell(parentProgram())
 			fmt.Fprintln(s.env.Stderr, "To use it, run:", shell.Evaluate(envCommand(c, spec.Name)))
+			fmt.Fprintln(s.env.Stderr, "For its addresses, size and backups, run:", withScope(c, "pleiad cluster show "+spec.Name))
 		}
 		return nil
 	})

@@ -67,27 +67,13 @@ func clusterEnv(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		dir, err := flags.directory(s.config.credentialDir(), found.ID)
+		installed, err := installClient(ctx, s, api, found, k, flags)
 		if err != nil {
 			return err
 		}
-		credential, err := flags.emergency.credential(ctx, api, found.ID)
-		if err != nil {
-			return err
-		}
-		env, err := s.clientEnvironment(found, k, credential, flags.emergency)
-		if err != nil {
-			return err
-		}
-		variables, err := installEnvironment(ctx, env, credential, dir)
-		if err != nil {
-			return err
-		}
-		shown := shownEnv{Directory: dir, Files: slices.Sorted(maps.Keys(env.Files))}
-		if renews := k.Has(types.FeatureKubeconfig) && flags.emergency.reason == ""; !renews {
-			shown.ExpiresTime = credential.ExpiresTime
-		}
-		return printEnvironment(s, shell, variables, shown, envHint(shell.Evaluate(envCommand(c, args[0])), k.Example, shown.ExpiresTime))
+
+		hint := envHint(shell.Evaluate(envCommand(c, args[0])), k.Example, installed.shown.ExpiresTime)
+		return printEnvironment(s, shell, installed.variables, installed.shown, hint)
 	})
 	c.Long = `Get a credential for a cluster of any type, write it to files that only you can read, and
 print the environment variables that make the cluster's own client use it.
@@ -106,6 +92,37 @@ In cmd, run "chcp 65001" first if the directory's path has letters outside ASCII
 	c.Example = `  eval "$(pleiad cluster env demo)"`
 	flags.add(c)
 	return c
+}
+
+// installedClient is what the client of a cluster needs to connect.
+type installedClient struct {
+	variables []types.ClientVariable
+	shown     shownEnv
+}
+
+// installClient gets a credential for a cluster, and writes its files.
+func installClient(
+	ctx context.Context, s *session, api *client.Client, c *types.Cluster, k *types.ClusterKind, flags envFlags,
+) (installed installedClient, _ error) {
+	dir, err := flags.directory(s.config.credentialDir(), c.ID)
+	if err != nil {
+		return installed, err
+	}
+	credential, err := flags.emergency.credential(ctx, api, c.ID)
+	if err != nil {
+		return installed, err
+	}
+	env, err := s.clientEnvironment(c, k, credential, flags.emergency)
+	if err != nil {
+		return installed, err
+	}
+
+	installed.shown = shownEnv{Directory: dir, Files: slices.Sorted(maps.Keys(env.Files))}
+	if renews := k.Has(types.FeatureKubeconfig) && flags.emergency.reason == ""; !renews {
+		installed.shown.ExpiresTime = credential.ExpiresTime
+	}
+	installed.variables, err = installEnvironment(ctx, env, credential, dir)
+	return installed, err
 }
 
 // printEnvironment prints the variables for a program or a shell. A person also gets a hint.

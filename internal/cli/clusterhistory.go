@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +18,25 @@ var eventColumns = []column[types.ClusterEvent]{
 	{"Message", func(e types.ClusterEvent) string { return e.Message }},
 }
 
+// peoplesEventColumns fit into 80 columns.
+var peoplesEventColumns = []column[types.ClusterEvent]{
+	{"Time (UTC)", func(e types.ClusterEvent) string { return strings.TrimSuffix(timeText(e.Time), " UTC") }},
+	{"User", func(e types.ClusterEvent) string { return e.User }},
+	{"Event", eventText},
+}
+
+func eventText(e types.ClusterEvent) string {
+	text := e.Subject + ": " + e.Message
+	if strings.HasPrefix(e.Message, e.Subject) {
+		text = e.Message
+	}
+
+	if e.Level == "info" {
+		return text
+	}
+	return capitalized(e.Level) + ": " + text
+}
+
 func clusterHistory(s *session) *cobra.Command {
 	c := clusters.objectCommand(s, "history", "List what happened to a cluster", func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := clusters.resolve(ctx, s, args[0])
@@ -27,8 +47,11 @@ func clusterHistory(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if s.out.format == formatTable {
+			return printList(s.out, peoplesEventColumns, events, nil)
+		}
 		return printList(s.out, eventColumns, events, nil)
 	})
-	c.Long = "List a cluster's tasks, its repairs and the changes of its conditions, the newest first."
+	c.Long = "List a cluster's tasks with what each has changed, its repairs,\nand the changes of its conditions, the newest first."
 	return c
 }

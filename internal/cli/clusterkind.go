@@ -11,6 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/vocabulary"
 )
 
 // defaultClusterType is the type that commands have always assumed without --type.
@@ -33,12 +34,30 @@ func enabledKinds(ctx context.Context, api *client.Client) ([]types.ClusterKind,
 	return all, err
 }
 
-// kindNamed returns the description of a type in any case, or nil.
+// kindNamed returns the description of a type, or nil. It also knows a type by its other names, such as postgres.
 func kindNamed(all []types.ClusterKind, clusterType string) *types.ClusterKind {
-	if i := slices.IndexFunc(all, func(k types.ClusterKind) bool { return k.Type == types.ClusterTypeOf(clusterType) }); i >= 0 {
+	meant := typeAmong(mapped(all, func(k types.ClusterKind) string { return string(k.Type) }), clusterType)
+	if i := slices.IndexFunc(all, func(k types.ClusterKind) bool { return string(k.Type) == meant }); i >= 0 {
 		return &all[i]
 	}
 	return nil
+}
+
+// typeAmong returns the known type that a name means, or else the name as the server spells types.
+func typeAmong(known []string, name string) string {
+	if meant, found := vocabulary.Type(strings.TrimSpace(name), known); found {
+		return meant
+	}
+	return string(types.ClusterTypeOf(name))
+}
+
+// typeMeant is typeAmong for the types that the server has an image of, whether or not they are enabled.
+func typeMeant(ctx context.Context, api *client.Client, name string) string {
+	info, err := api.System.Version(ctx)
+	if err != nil { // the request that needs the type will say what is wrong
+		return typeAmong(nil, name)
+	}
+	return typeAmong(info.ClusterTypes, name)
 }
 
 func typeNames(all []types.ClusterKind) string {

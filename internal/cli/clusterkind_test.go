@@ -51,7 +51,7 @@ func TestCommandsWorkWithAServerThatDescribesNoTypes(t *testing.T) {
 	}{
 		{"cluster create -n ready -k SWARM -c 1", "Created cluster", ExitOK},
 		{"cluster list", "demo", ExitOK},
-		{"cluster show demo", "master=1", ExitOK},
+		{"cluster show demo", "1 master", ExitOK},
 		{"cluster pool list demo", "worker ", ExitOK},
 		{"cluster kubeconfig demo", "current-context", ExitOK},
 		{"cluster env demo", "KUBECONFIG", ExitOK},

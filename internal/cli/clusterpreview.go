@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
@@ -51,6 +52,12 @@ func shortageText(e types.Error) string {
 	return listEntry(fmt.Sprintf("%s (%s)", e.Message, e.Code), cmp.Or(e.Data["command"], e.Action))
 }
 
+// clusterChoices are the values that only some clusters have.
+var clusterChoices = slices.Concat([]column[types.Cluster]{
+	{"Data disks", func(c types.Cluster) string { return gigabytesText(c.DataDiskGB) }},
+	{"Settings", func(c types.Cluster) string { return pairsText(c.Settings) }},
+}, optionColumns())
+
 func printPreview(out *printer, p *types.ClusterPreview) error {
 	switch {
 	case out.format.structured():
@@ -60,7 +67,7 @@ func printPreview(out *printer, p *types.ClusterPreview) error {
 	case len(p.Nodes) == 0: // without an image, the server cannot plan any
 		return nil
 	}
-	if err := printTable(out.w, previewNodeColumns, p.Nodes); err != nil {
+	if err := printTable(out, previewNodeColumns, p.Nodes); err != nil {
 		return err
 	}
 	out.say("")
@@ -70,5 +77,5 @@ func printPreview(out *printer, p *types.ClusterPreview) error {
 		}
 		out.say("")
 	}
-	return printTable(out.w, previewQuotaColumns, p.Quota)
+	return printTable(out, previewQuotaColumns, p.Quota)
 }

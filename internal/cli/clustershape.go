@@ -61,7 +61,11 @@ func (f *shapeFlags) fill(ctx context.Context, s *session, c *cobra.Command, spe
 	if err := s.prompt.ask(typeQuestion); err != nil {
 		return err
 	}
-	spec.Type = string(types.ClusterTypeOf(spec.Type))
+	api, err := s.conn.api()
+	if err != nil {
+		return err
+	}
+	spec.Type = typeMeant(ctx, api, spec.Type)
 	f.kind = kindNamed(all, spec.Type)
 	if f.kind != nil && len(f.kind.Parameters) > 0 {
 		takeForParameters(spec)

@@ -154,7 +154,7 @@ func (b backedUp[T, C]) listCommand(s *session) *cobra.Command {
 		if len(args) > 0 { // it may have been deleted, so do not look it up
 			found = slices.DeleteFunc(found, func(b types.DataBackup) bool { return !isBackupOf(b, args[0]) })
 		}
-		return b.backups.printAll(s.out, found)
+		return b.backups.printAll(ctx, s, found)
 	})
 
 	c.Use, c.Args = "list ["+strings.ToUpper(b.source.noun)+"]", args(0, 1)
@@ -177,7 +177,7 @@ func (b backedUp[T, C]) showCommand(s *session) *cobra.Command {
 			return err
 		}
 
-		if err := b.backups.print(s.out, *found); err != nil {
+		if err := b.backups.print(ctx, s, *found); err != nil {
 			return err
 		}
 		return printParts(s, found)

@@ -76,7 +76,7 @@ func deletedList(s *session) *cobra.Command {
 				return differs(tenant, inTenant) && tenant != d.TenantID || differs(project, inProject) && project != d.ProjectID
 			})
 			slices.SortStableFunc(found, func(a, b types.Deleted) int { return cmp.Compare(a.DeletedTime, b.DeletedTime) })
-			return recentlyDeleted.printAll(s.out, found)
+			return recentlyDeleted.printAll(ctx, s, found)
 		}),
 	}
 	c.Flags().StringVarP(&tenant, "tenant", "t", "", "list only those of the tenant with this `NAME`")

@@ -91,7 +91,7 @@ func deploymentCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return deployments.print(s.out, *d)
+			return deployments.print(ctx, s, *d)
 		}),
 	}
 	return deployments.command(s, append(deploymentSettings(s), show, deploymentUpdate(s), deploymentHosts(s), deploymentVMs(s),
@@ -111,7 +111,7 @@ func deploymentHosts(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return hosts.printAll(s.out, all)
+			return hosts.printAll(ctx, s, all)
 		}),
 	}
 }
@@ -128,7 +128,7 @@ func deploymentVMs(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return vms.printAll(s.out, all)
+			return vms.printAll(ctx, s, all)
 		}),
 	}
 }
@@ -235,7 +235,7 @@ func clusterTypeCommand(s *session, parent, name, short string,
 			if err := s.prompt.ask(question{flag: "type", prompt: "Cluster type", value: &clusterType, fallback: defaultClusterType}); err != nil {
 				return err
 			}
-			spec := types.ClusterConfigurationSpec{Type: string(types.ClusterTypeOf(clusterType))}
+			spec := types.ClusterConfigurationSpec{Type: typeMeant(ctx, api, clusterType)}
 			if enable {
 				if err := askForNodeImage(ctx, s, spec.Type, &image); err != nil {
 					return err

@@ -42,6 +42,8 @@ var disks = resource[types.Disk, client.Disks]{
 	otherNames: func(d types.Disk) []string { return strings.Fields(d.Claim) },
 	outdated:   released,
 	state:      func(d types.Disk) string { return string(d.State) },
+	people:     diskListing,
+	everywhere: everywhere[types.Disk]{kindDisk, func(v types.Disk) string { return v.ProjectID }},
 	list:       client.Disks.List,
 	get:        client.Disks.Get,
 	remove:     client.Disks.Delete,

@@ -21,7 +21,8 @@ func checkPrints(t *testing.T, text string) {
 	readers := map[format]func([]byte, any) error{formatTable: nil, formatBare: nil, formatJSON: json.Unmarshal, formatYAML: yaml.Unmarshal}
 	for f, read := range readers {
 		var out strings.Builder
-		if err := printList(&printer{&out, f}, columns, want, nil); err != nil || strings.ContainsFunc(out.String(), model.Unprintable) {
+		p := &printer{w: &out, format: f}
+		if err := printList(p, columns, want, nil); err != nil || strings.ContainsFunc(out.String(), model.Unprintable) {
 			t.Fatalf("%q in format %d: got %q and %v, want printable output", text, f, out.String(), err)
 		}
 		if read == nil {

@@ -48,7 +48,7 @@ func (s *session) report(cmd *cobra.Command, err error) int {
 	var text strings.Builder
 	d.write(&text)
 	fmt.Fprint(s.env.Stderr, s.linkManual(text.String()))
-	if code == ExitUsage {
+	if code == ExitUsage || code == ExitUnknownCommand {
 		fmt.Fprintf(s.env.Stderr, "See \"%s --help\".\n", cmd.CommandPath())
 	}
 	return code

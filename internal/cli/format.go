@@ -109,9 +109,13 @@ func splitList(text string) []string { return input.List(text) }
 
 // joined formats each item and joins the results.
 func joined[T any](items []T, separator string, text func(T) string) string {
+	return strings.Join(mapped(items, text), separator)
+}
+
+func mapped[T any](items []T, text func(T) string) []string {
 	texts := make([]string, len(items))
 	for i, item := range items {
 		texts[i] = text(item)
 	}
-	return strings.Join(texts, separator)
+	return texts
 }

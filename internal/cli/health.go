@@ -23,11 +23,6 @@ func (v verdict[T]) health(item T) types.Health {
 	return *cmp.Or(v.of(item), &types.Health{})
 }
 
-// column is for lists.
-func (v verdict[T]) column() column[T] {
-	return column[T]{"Health", func(item T) string { return string(v.health(item).Status) }}
-}
-
 // addTo puts the verdict on one object, with its first problem, below the state in its details.
 func (v verdict[T]) addTo(details []column[T], item T) []column[T] {
 	h := v.health(item)
@@ -48,7 +43,7 @@ func (v verdict[T]) addTo(details []column[T], item T) []column[T] {
 }
 
 // hint ends a list with the command for the first object that has a problem.
-func (v verdict[T]) hint(p *printer, items []T, refOf func(T) ref) {
+func (v verdict[T]) hint(p *printer, items []T, argumentFor func(T) string) {
 	ill := slices.DeleteFunc(slices.Clone(items), func(item T) bool {
 		return v.health(item).Problem == "" || v.health(item).Status == types.HealthPending
 	})
@@ -56,11 +51,10 @@ func (v verdict[T]) hint(p *printer, items []T, refOf func(T) ref) {
 		return
 	}
 
-	first := refOf(ill[0])
-	p.say("Not healthy: %d. To see why, %s", len(ill), fmt.Sprintf(v.advice, cmp.Or(oneLine(first.Name), first.ID)))
+	p.say("Not healthy: %d. To see why, %s", len(ill), fmt.Sprintf(v.advice, argumentFor(ill[0])))
 }
 
-var clusterReadyNodes = column[types.Cluster]{"Ready nodes", func(c types.Cluster) string {
+var clusterReadyNodes = column[types.Cluster]{"Nodes", func(c types.Cluster) string {
 	if c.Health == nil {
 		return ""
 	}

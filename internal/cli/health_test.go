@@ -17,7 +17,7 @@ func TestCheckAndWebhooks(t *testing.T) {
 	in := startInstallation(t)
 	c := in.here(t)
 	c.mustRun("", in.setupLine("--cluster", "demo", "--worker-count", "0")...)
-	wantAll(t, c.mustRun("", "cluster", "show", "demo"), "1 of 1 nodes are Ready (checked ")
+	wantAll(t, c.mustRun("", "cluster", "show", "demo", "-o", "wide"), "HEALTHY, with 1 of 1", "1 of 1 nodes are Ready (checked ")
 	wantAll(t, c.mustRun("", "cluster", "list-vms", "demo"), "Readiness", "STARTED  Ready")
 	if got := c.mustRun("", "-n", "cluster", "show", "demo") + c.mustRun("", "-n", "cluster", "list-vms", "demo"); strings.Contains(got, "checked") || !strings.HasSuffix(got, "\tSTARTED\n") {
 		t.Errorf("got %q, want neither ages nor readiness for scripts", got)

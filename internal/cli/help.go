@@ -34,10 +34,10 @@ func helpTopics() []*cobra.Command {
   2  The command line is wrong or incomplete, or a confirmation is missing.
      Nothing was changed.
   3  The command does not exist.
-  4  "cluster check" found a problem. It is listed on standard output.
+  4  "cluster check" or "status" found a problem. It is listed on standard output.
   5  "diff" found differences. They are listed on standard output.
 
-"node shell" ends with the exit code of its command instead, if the command ran.
+"node shell" and "cluster connect" end with the exit code of their command instead, if that ran.
 
 The error is on standard error. With "-o json" it is a JSON object with the fields
 code, message, data and action.`,

@@ -84,6 +84,7 @@ var hosts = resource[types.Host, client.Hosts]{
 		{"Labels", func(h types.Host) string { return pairsText(h.Labels) }},
 		{"Used by", func(h types.Host) string { return h.UsedBy }},
 	}, hostLimitColumns...),
+	people: hostListing,
 	list:   all(client.Hosts.All),
 	get:    client.Hosts.Get,
 	remove: client.Hosts.Delete,

@@ -98,7 +98,7 @@ func printReport(p *printer, report types.HostReport, prefix string) error {
 			rows = append(rows, types.Finding{Message: line})
 		}
 	}
-	if err := printTable(p.w, findingColumns, rows); err != nil {
+	if err := printTable(p, findingColumns, rows); err != nil {
 		return err
 	}
 	if len(report.Choices) > 0 {

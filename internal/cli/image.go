@@ -55,6 +55,7 @@ var images = resource[types.Image, client.Images]{
 	forPeople: []column[types.Image]{
 		{"Format", func(i types.Image) string { return strings.Join(i.Formats, ", ") }},
 	},
+	people: imageListing,
 	list:   all(client.Images.List),
 	get:    client.Images.Get,
 	remove: client.Images.Delete,

@@ -150,7 +150,7 @@ func printSection[T any](out *printer, columns []column[T], rows []T) error {
 		return nil
 	}
 	out.say("")
-	return printTable(out.w, columns, rows)
+	return printTable(out, columns, rows)
 }
 
 func untestedText(k types.ClusterKind) string {

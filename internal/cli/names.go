@@ -19,6 +19,22 @@ func withName[T any](items []T, name string, namesOf func(T) []string) []T {
 	})
 }
 
+// similarName returns the name that a user has probably misspelled, cut short or made too long.
+func similarName(text string, names []string) (meant string, found bool) {
+	if meant, found := input.Closest(text, names); found {
+		return meant, true
+	}
+
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		isOneTooLong := len(text) == len(name)+1 && strings.HasPrefix(text, name)
+		return name == "" || text == "" || !strings.HasPrefix(name, text) && !isOneTooLong
+	})
+	if len(names) != 1 {
+		return "", false
+	}
+	return names[0], true
+}
+
 // keywordOf returns the known word that text spells. what names the flag or the argument.
 func keywordOf[T ~string](what, text string, known ...T) (T, error) {
 	word, err := input.Keyword(text, known...)

@@ -83,14 +83,12 @@ func nodeList(s *session) *cobra.Command {
 		}
 		columns := nodeColumns
 		if s.out.format == formatTable { // people need no ids, and no empty columns
-			columns = slices.Insert(slices.Clone(columns[1:]), len(columns)-2, nodeRestarts)
-			columns = slices.DeleteFunc(columns, func(c column[types.ClusterNode]) bool {
-				return len(all) > 0 && !slices.ContainsFunc(all, func(n types.ClusterNode) bool { return c.value(n) != "" })
-			})
+			columns = withoutEmpty(slices.Insert(slices.Clone(columns[1:]), len(columns)-2, nodeRestarts), all)
 		}
 		return printList(s.out, columns, all, nil)
 	})
 	c.Use, c.Args, c.Example = "list [CLUSTER]", args(0, 1), "  pleiad node list demo"
+	s.scope.addEverywhereFlag(c)
 	return c
 }
 

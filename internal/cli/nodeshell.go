@@ -19,7 +19,7 @@ import (
 // sizeInterval is how often the size of the terminal is read. Windows has no signal for a change.
 const sizeInterval = 250 * time.Millisecond
 
-// remoteExit is the exit code of a command on a node, which becomes that of pleiad.
+// remoteExit is the exit code of a command on a node, or of a cluster's client, which becomes that of pleiad.
 type remoteExit int
 
 func (e remoteExit) Error() string { return "the command ended with exit code " + strconv.Itoa(int(e)) }

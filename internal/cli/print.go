@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
+	"github.com/pleiad/pleiad/internal/cli/table"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -29,6 +29,19 @@ func (f format) structured() bool { return f == formatJSON || f == formatYAML }
 type printer struct {
 	w      io.Writer
 	format format
+	// wide asks for all columns and rows.
+	wide bool
+	// size is that of the terminal into which tables must fit, or nil.
+	size func() (width, height int)
+}
+
+// width returns the longest that a line should be, or 0 if there is no limit.
+func (p *printer) width() int {
+	if p.size == nil {
+		return 0
+	}
+	width, _ := p.size()
+	return width
 }
 
 // say prints a message, but only in human-readable output.
@@ -84,9 +97,14 @@ func printList[T any](p *printer, columns []column[T], items []T, state func(T) 
 		}
 		return nil
 	}
-	if err := printTable(p.w, columns, items); err != nil {
+	if err := printTable(p, columns, items); err != nil {
 		return err
 	}
+	return printTotals(p, items, state)
+}
+
+// printTotals ends a table with the number of objects and, unless state is nil, the number in each state.
+func printTotals[T any](p *printer, items []T, state func(T) string) error {
 	var order []string
 	var count map[string]int
 	if state != nil {
@@ -160,28 +178,21 @@ func printObject[T any](p *printer, columns []column[T], item T) error {
 }
 
 // printTable prints a header and a line for each object.
-func printTable[T any](out io.Writer, columns []column[T], items []T) error {
-	var table bytes.Buffer
-	w := newTabWriter(&table)
+func printTable[T any](p *printer, columns []column[T], items []T) error {
+	rows := make([][]string, 1+len(items))
 	for _, c := range columns {
-		fmt.Fprint(w, c.title, "\t")
-	}
-	fmt.Fprintln(w)
-	for _, item := range items {
-		for _, c := range columns {
-			fmt.Fprint(w, oneLine(c.value(item)), "\t")
-		}
-		fmt.Fprintln(w)
-	}
-	if err := w.Flush(); err != nil {
-		return err
-	}
-	for line := range strings.Lines(table.String()) {
-		if _, err := fmt.Fprintln(out, strings.TrimRight(line, " \n")); err != nil { // without padding after the last column
-			return err
+		rows[0] = append(rows[0], c.title)
+		for i, item := range items {
+			rows[1+i] = append(rows[1+i], oneLine(c.value(item)))
 		}
 	}
-	return nil
+
+	lines, hidden := table.Render(rows, p.width())
+	if len(hidden) > 0 {
+		lines = append(lines, table.Wrap("To also see "+strings.Join(hidden, ", ")+", add -o wide.", p.width())...)
+	}
+	_, err := fmt.Fprintln(p.w, strings.Join(lines, "\n"))
+	return err
 }
 
 // printRow prints an object as one tab-separated line.

@@ -28,15 +28,17 @@ var projects = resource[types.Project, client.Projects]{
 		{"Security groups", func(p types.Project) string { return groupsText(p.SecurityGroups) }},
 		{"Used", func(p types.Project) string { return usageText(p.ResourceTicket.Limits, p.ResourceTicket.Usage) }},
 	},
-	optional: []column[types.Project]{{"Default protection", func(v types.Project) string { return onText(v.DefaultDeletionProtection) }}},
+	forPeople: []column[types.Project]{{"Default protection", func(v types.Project) string { return onText(v.DefaultDeletionProtection) }}},
 	scripted: map[string]func(types.Project) string{
 		"Limits": func(v types.Project) string { return scriptedQuota(v.ResourceTicket.Limits) },
 		"Usage":  func(v types.Project) string { return scriptedQuota(v.ResourceTicket.Usage) },
 	},
-	list:   client.Projects.List,
-	get:    client.Projects.Get,
-	remove: client.Projects.Delete,
-	tasks:  client.Projects.Tasks,
+	people:     projectListing,
+	everywhere: everywhere[types.Project]{kindProject, func(v types.Project) string { return v.ID }},
+	list:       client.Projects.List,
+	get:        client.Projects.Get,
+	remove:     client.Projects.Delete,
+	tasks:      client.Projects.Tasks,
 }
 
 func init() { register(forTenants, projectCommand) }
@@ -145,7 +147,11 @@ func (r *reservation) lines(s *session) ([]types.QuotaLineItem, error) {
 
 func projectSet(s *session) *cobra.Command {
 	c := projects.objectCommand(s, "set", "Set the current project", func(ctx context.Context, api *client.Client, args []string) error {
-		p, err := projects.find(ctx, s, args[0])
+		s.scope.projectName = args[0]
+		if err := s.scope.check(); err != nil {
+			return err
+		}
+		p, err := projects.find(ctx, s, s.scope.projectName)
 		if err != nil {
 			return err
 		}
@@ -161,6 +167,7 @@ func projectSet(s *session) *cobra.Command {
 		}
 		return err
 	})
+	c.Example += "\n  pleiad project set acme/web"
 	c.Long = "Set the current project and its tenant. Commands use them unless you give --project or --tenant."
 	return c
 }

@@ -86,7 +86,7 @@ func printProviderCheck(p *printer, check *types.ProviderCheck) error {
 	}
 	if len(check.Answers) > 0 {
 		p.say("")
-		if err := printTable(p.w, providerAnswerColumns, check.Answers); err != nil {
+		if err := printTable(p, providerAnswerColumns, check.Answers); err != nil {
 			return err
 		}
 	}

@@ -39,8 +39,9 @@ type resource[T, C any] struct {
 	name *column[T]
 	// optional columns are appended in human-readable output, unless they are empty.
 	optional []column[T]
-	// fetched returns another optional column of lists, which needs a request; may be nil.
-	fetched func(context.Context, *client.Client) column[T]
+	// people is how they see lists.
+	people     listing[T]
+	everywhere everywhere[T]
 	// forPeople are appended to the details in human-readable output.
 	forPeople []column[T]
 	// verdict is the zero value if the noun has no health.
@@ -120,11 +121,14 @@ func (r resource[T, C]) parent(ctx context.Context, s *session) (string, error) 
 	return parent.ID, err
 }
 
-// listAll returns the objects of the current tenant or project, or all objects.
+// listAll returns the objects of the current tenant or project, or all that the user may see.
 func (r resource[T, C]) listAll(ctx context.Context, s *session) ([]T, error) {
 	api, err := s.conn.api()
 	if err != nil {
 		return nil, err
+	}
+	if r.isEverywhere(s) {
+		return r.everywhere.list(ctx, api)
 	}
 	parent, err := r.parent(ctx, s)
 	if err != nil {
@@ -138,7 +142,7 @@ func (r resource[T, C]) listCommand(s *session) *cobra.Command {
 	var summary bool
 	c := &cobra.Command{
 		Use: "list", Short: "List " + r.text() + "s", Args: args(0, 0), Example: "  pleiad " + r.noun + " list",
-		RunE: s.run(func(ctx context.Context, api *client.Client, _ []string) error {
+		RunE: s.run(func(ctx context.Context, _ *client.Client, _ []string) error {
 			items, err := r.listAll(ctx, s)
 			if err != nil {
 				return err
@@ -149,10 +153,7 @@ func (r resource[T, C]) listCommand(s *session) *cobra.Command {
 			if summary {
 				return printSummary(s.out, items, r.state)
 			}
-			if r.fetched != nil && s.out.format == formatTable {
-				r.optional = append(slices.Clip(r.optional), r.fetched(ctx, api))
-			}
-			return r.printAll(s.out, items)
+			return r.printAll(ctx, s, items)
 		}),
 	}
 	c.Flags().StringVarP(&name, "name", "n", "", "list only objects with this `NAME`")
@@ -160,29 +161,28 @@ func (r resource[T, C]) listCommand(s *session) *cobra.Command {
 		c.Flags().BoolVarP(&summary, "summary", "s", false, "print only the number of objects in each state")
 	}
 	s.scope.addFlags(c, r.scope)
+	if r.everywhere.kind != "" {
+		s.scope.addEverywhereFlag(c)
+	}
 	return c
 }
 
-// printAll prints a list of objects.
-func (r resource[T, C]) printAll(p *printer, items []T) error {
-	r.optional = append([]column[T]{r.verdict.column()}, r.optional...)
-	if err := printList(p, r.forOutput(p, r.columns, items...), items, r.state); err != nil {
+// print prints the details of an object.
+func (r resource[T, C]) print(ctx context.Context, s *session, v T) error {
+	details := r.details
+	if details == nil {
+		details = r.columns
+	}
+	if s.out.format != formatTable {
+		return printObject(s.out, r.forOutput(s.out, details, v), v)
+	}
+
+	api, err := s.conn.api()
+	if err != nil {
 		return err
 	}
-
-	r.verdict.hint(p, items, r.ref)
-	return nil
-}
-
-// print prints the details of an object.
-func (r resource[T, C]) print(p *printer, v T) error {
-	if r.details == nil {
-		return printObject(p, r.forOutput(p, r.columns, v), v)
-	}
-	if p.format == formatTable {
-		return printObject(p, r.forOutput(p, r.verdict.addTo(slices.Concat(r.details, r.forPeople), v), v), v)
-	}
-	return printObject(p, r.forOutput(p, r.details, v), v)
+	details = r.forOutput(s.out, r.verdict.addTo(slices.Concat(details, r.forPeople), v), v)
+	return printObject(s.out, withNames(newDirectory(ctx, api), details), v)
 }
 
 // forOutput adapts columns to the output format. People get the name column, unless it is
@@ -213,7 +213,7 @@ func (r resource[T, C]) showCommand(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return r.print(s.out, *v)
+		return r.print(ctx, s, *v)
 	})
 }
 
@@ -228,7 +228,7 @@ func (r resource[T, C]) tasksCommand(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return tasks.printAll(s.out, all)
+		return tasks.printAll(ctx, s, all)
 	})
 	taskStateFlag(c, &state)
 	if r.noun == "project" { // its tasks include those of the objects in it
@@ -340,6 +340,9 @@ func (r resource[T, C]) pick(wanted string, all []T) (ref, error) {
 	case 1:
 		return found[0], nil
 	case 0:
+		if meant, found := similarName(wanted, mapped(all, func(v T) string { return r.ref(v).Name })); found {
+			return ref{}, fmt.Errorf("there is no %s %q; did you mean %q?", r.text(), wanted, meant)
+		}
 		return ref{}, fmt.Errorf("there is no %s %q; list them with \"pleiad %s list\"", r.text(), wanted, r.noun)
 	default:
 		ids := make([]string, len(found))

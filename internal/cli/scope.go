@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -23,6 +24,33 @@ type scopeResolver struct {
 	conn   *connection
 
 	tenantName, projectName string // from --tenant and --project
+	everywhere              bool   // from --all-projects
+}
+
+// addEverywhereFlag adds --all-projects to a list.
+func (r *scopeResolver) addEverywhereFlag(c *cobra.Command) {
+	flagGroup(c, scopeFlags, func(f *pflag.FlagSet) {
+		f.BoolVarP(&r.everywhere, "all-projects", "A", false, "cover all projects that you may see, in all tenants")
+	})
+}
+
+// check refuses flags that contradict each other, and splits --project TENANT/PROJECT.
+func (r *scopeResolver) check() error {
+	if r.everywhere && r.tenantName+r.projectName != "" {
+		return usagef("--all-projects excludes --tenant and --project")
+	}
+
+	tenant, project, isPath := strings.Cut(r.projectName, "/")
+	switch {
+	case !isPath:
+	case tenant == "" || project == "":
+		return usagef("--project must be NAME or TENANT/NAME (was %q)", r.projectName)
+	case r.tenantName != "" && !strings.EqualFold(r.tenantName, tenant):
+		return usagef("--tenant is %q, but --project names the tenant %q", r.tenantName, tenant)
+	default:
+		r.tenantName, r.projectName = tenant, project
+	}
+	return nil
 }
 
 // addFlags adds --tenant and --project to a command that works in one.
@@ -32,7 +60,7 @@ func (r *scopeResolver) addFlags(c *cobra.Command, in scope) {
 			f.StringVarP(&r.tenantName, "tenant", "t", "", "`NAME` of the tenant (default: the one that is set)")
 		}
 		if in >= inProject {
-			f.StringVarP(&r.projectName, "project", "p", "", "`NAME` of the project (default: the one that is set)")
+			f.StringVarP(&r.projectName, "project", "p", "", "`NAME` of the project, or TENANT/NAME (default: the one that is set)")
 		}
 	})
 }

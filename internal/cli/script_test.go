@@ -50,6 +50,7 @@ func TestScripts(t *testing.T) {
 			got := play(c, string(content), places)
 			got = strings.NewReplacer(server.fingerprint, "$HEX", server.url, "$URL", pki.FormatFingerprint(server.fingerprint), "$CA", c.home, "$HOME").Replace(got)
 			got = rates.ReplaceAllString(got, "(100%), RATE, TIME")
+			got = ages.ReplaceAllString(got, "MANY d")
 			if *update {
 				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
@@ -81,6 +82,9 @@ hosts:
 
 // rates matches the speed and duration of an upload, which differ in each run.
 var rates = regexp.MustCompile(`\(100%\), [0-9.]+ [KMGT]?i?B/s, [0-9.]+s`)
+
+// ages matches that of an object from 1970.
+var ages = regexp.MustCompile(`\b\d{5}d\b`)
 
 // play runs the commands of a session and returns the session with their output.
 func play(c *console, script string, places *strings.Replacer) string {

@@ -18,6 +18,9 @@ type session struct {
 		output, logFile             string
 	}
 
+	// hasBegun is set once a command has accepted its flags and its arguments.
+	hasBegun bool
+
 	// Each field depends only on the fields above it.
 	log      *commandLog
 	out      *printer
@@ -52,25 +55,33 @@ func (s *session) outputFormat() (format, error) {
 			return formatBare, nil
 		}
 		return formatTable, nil
-	case "table":
+	case "table", "wide":
 		return formatTable, nil
 	case "json":
 		return formatJSON, nil
 	case "yaml", "yml":
 		return formatYAML, nil
 	default:
-		return formatTable, usagef("--output must be json, yaml or table (was %q)", s.flags.output)
+		return formatTable, usagef("--output must be json, yaml, table or wide (was %q)", s.flags.output)
 	}
 }
 
 // begin validates and applies the global flags.
 func (s *session) begin() (err error) {
+	s.hasBegun = true
 	f := &s.flags
 	if f.detail && (f.nonInteractive || f.output != "") {
 		return usagef("--detail cannot be used with --non-interactive or --output")
 	}
 	if s.out.format, err = s.outputFormat(); err != nil {
 		return err
+	}
+	if err := s.scope.check(); err != nil {
+		return err
+	}
+	s.out.wide = strings.EqualFold(f.output, "wide")
+	if size, isTerminal := terminal(s.env.Stdout); isTerminal && !s.out.wide {
+		s.out.size = size
 	}
 	s.progress.quiet = s.out.format != formatTable
 	// A program that reads JSON cannot answer questions.

@@ -112,7 +112,7 @@ func TestSetupAsksOnAnotherMachine(t *testing.T) {
 
 	in.nodesFail.Store(false)
 	wantAll(t, c.mustRun("", "setup"), "Using tenant acme", "Resumed cluster", "kubectl get nodes")
-	wantAll(t, c.mustRun("", "cluster", "show", "demo"), "READY", "3 of 3 nodes are Ready", "100.64.31.")
+	wantAll(t, c.mustRun("", "cluster", "show", "demo"), "READY", "3 of 3 nodes ready", "100.64.31.")
 
 	other, file := elsewhere(t), writeFile(t, filepath.Join(c.home, "link"), "Open this link:\r\n  "+link+"\r\n")
 	flags := []string{"-n", "setup", "--link-file", file, "--fingerprint", in.fingerprint}

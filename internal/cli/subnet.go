@@ -58,6 +58,7 @@ var subnets = resource[types.Subnet, client.Subnets]{
 		}},
 		{"Docker CIDR", func(n types.Subnet) string { return n.DockerCIDR }},
 	},
+	people: subnetListing,
 	list:   all(client.Subnets.List),
 	get:    client.Subnets.Get,
 	remove: client.Subnets.Delete,

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -155,8 +156,8 @@ func (s *session) trust(ctx context.Context, target, fingerprint string, noCheck
 
 func targetShow(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "show", Short: "Show the current server", Args: args(0, 0),
-		RunE: func(*cobra.Command, []string) error {
+		Use: "show", Short: "Show the current server, user, tenant and project", Args: args(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := s.config.load()
 			if err != nil {
 				return err
@@ -164,7 +165,7 @@ func targetShow(s *session) *cobra.Command {
 			if c.Target == "" {
 				return errNoTarget
 			}
-			return printObject(s.out, []column[contextView]{
+			columns := []column[contextView]{
 				{"Target", func(v contextView) string { return v.Target }},
 				{"Other servers", func(v contextView) string { return strings.Join(v.Others, " ") }},
 				{"CA SHA-256", func(v contextView) string {
@@ -174,8 +175,31 @@ func targetShow(s *session) *cobra.Command {
 					return v.Fingerprint
 				}},
 				{"Logged in", func(v contextView) string { return strconv.FormatBool(v.LoggedIn) }},
-			}, contextView{c.Target, c.Others, c.Fingerprint, c.Token != ""})
+			}
+			if s.out.format == formatTable {
+				columns = append(columns, whereColumns(cmd.Context(), s, c)...)
+			}
+			return printObject(s.out, columns, contextView{c.Target, c.Others, c.Fingerprint, c.Token != ""})
 		},
+	}
+}
+
+// whereColumns say as whom and in which project commands run. They must also work while the server is down.
+func whereColumns(ctx context.Context, s *session, c *config) []column[contextView] {
+	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
+	defer cancel()
+
+	user := ""
+	if api, err := s.conn.api(); err == nil && c.Token != "" {
+		if caller, err := api.Auth.WhoAmI(ctx); err == nil {
+			user = caller.Subject
+		}
+	}
+
+	return []column[contextView]{
+		{"User", func(contextView) string { return user }},
+		{"Tenant", func(contextView) string { return cmp.Or(c.Tenant, &ref{}).Name }},
+		{"Project", func(contextView) string { return cmp.Or(c.Project, &ref{}).Name }},
 	}
 }
 

@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/convert"
+	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/operation"
 )
@@ -31,8 +34,9 @@ var tasks = resource[types.Task, client.Tasks]{
 		"Start Time": func(v types.Task) string { return fmt.Sprint(v.StartedTime) },
 		"Duration":   func(v types.Task) string { return fmt.Sprint(max(v.EndTime-v.StartedTime, 0)) },
 	},
-	list: func(c client.Tasks, ctx context.Context, _ string) ([]types.Task, error) { return c.List(ctx) },
-	get:  client.Tasks.Get,
+	people: taskListing,
+	list:   func(c client.Tasks, ctx context.Context, _ string) ([]types.Task, error) { return c.List(ctx) },
+	get:    client.Tasks.Get,
 }
 
 var stepColumns = []column[types.Step]{
@@ -69,7 +73,7 @@ func taskList(s *session) *cobra.Command {
 			if len(all) == 0 && id != "" && uuid.Validate(id) != nil {
 				fmt.Fprintln(s.env.Stderr, `Note: --entityId takes an id. For a name, use a command such as "pleiad cluster tasks NAME".`)
 			}
-			return tasks.printAll(s.out, all)
+			return tasks.printAll(ctx, s, all)
 		}),
 	}
 	taskStateFlag(c, &state)
@@ -85,6 +89,27 @@ func taskStateFlag(c *cobra.Command, state *string) {
 	}, cobra.ShellCompDirectiveNoFileComp)))
 }
 
+// findTask returns the task with an id, or with the end of one as lists show it.
+func findTask(ctx context.Context, api *client.Client, id string) (*types.Task, error) {
+	if !notation.IsShortID(id) {
+		return api.Tasks.Get(ctx, id)
+	}
+
+	all, err := api.Tasks.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	all = slices.DeleteFunc(all, func(t types.Task) bool { return !strings.EqualFold(notation.ShortID(t.ID), id) })
+	switch len(all) {
+	case 0:
+		return api.Tasks.Get(ctx, id) // for the server's refusal
+	case 1:
+		return &all[0], nil
+	}
+	return nil, fmt.Errorf("the ids of %d tasks end with %s; use a whole one: %s", len(all), id, joined(all, ", ", func(t types.Task) string { return t.ID }))
+}
+
 // taskShow shows a task with its steps and, if it failed, the errors with their logs.
 func taskShow(s *session) *cobra.Command {
 	var timeline bool
@@ -92,12 +117,12 @@ func taskShow(s *session) *cobra.Command {
 		Use: "show ID", Short: "Show a task and its steps", Args: args(1, 1),
 		Example: "  pleiad task show 019a3f6e-7c21-7b54-9d08-5e1f2a6c4b90",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			if timeline {
-				return showTimeline(ctx, s.out, api, args[0])
-			}
-			t, err := api.Tasks.Get(ctx, args[0])
+			t, err := findTask(ctx, api, args[0])
 			if err != nil {
 				return err
+			}
+			if timeline {
+				return showTimeline(ctx, s.out, api, t.ID)
 			}
 			if s.out.format == formatBare {
 				return printScriptedTask(s.out.w, t)
@@ -105,12 +130,12 @@ func taskShow(s *session) *cobra.Command {
 			if s.out.format.structured() {
 				return s.out.printDocument(t)
 			}
-			entity := column[types.Task]{"Entity", func(t types.Task) string { return t.Entity.Kind + " " + t.Entity.ID }}
+			entity := column[types.Task]{"Entity", func(t types.Task) string { return entityText(t) }}
 			if err := printObject(s.out, append([]column[types.Task]{entity, *tasks.name}, tasks.columns...), *t); err != nil {
 				return err
 			}
 			s.out.say("")
-			if err := printTable(s.out.w, stepColumns, t.Steps); err != nil {
+			if err := printTable(s.out, stepColumns, t.Steps); err != nil {
 				return err
 			}
 			if t.State == types.TaskError {
@@ -132,7 +157,7 @@ func taskMonitor(s *session) *cobra.Command {
 		Use: "monitor ID", Short: "Follow a task until it ends", Args: args(1, 1),
 		Example: "  pleiad task monitor 019a3f6e-7c21-7b54-9d08-5e1f2a6c4b90",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			t, err := api.Tasks.Get(ctx, args[0])
+			t, err := findTask(ctx, api, args[0])
 			if err != nil {
 				return err
 			}
@@ -150,7 +175,7 @@ size, an upgrade stops, and the evacuation of a host ends. Canceling the creatio
 VM, disk or backup deletes it. Deletions and restores cannot be canceled.`,
 		Example: "  pleiad task cancel 019a3f6e-7c21-7b54-9d08-5e1f2a6c4b90",
 		RunE: s.run(func(ctx context.Context, api *client.Client, args []string) error {
-			t, err := api.Tasks.Get(ctx, args[0])
+			t, err := findTask(ctx, api, args[0])
 			if err != nil {
 				return err
 			}

@@ -48,7 +48,7 @@ you use now, so give programs a service account instead.`,
 			if err != nil {
 				return err
 			}
-			return tokens.printAll(s.out, all)
+			return tokens.printAll(ctx, s, all)
 		}),
 	}
 	list.Flags().StringVar(&subject, "subject", "", "list only the tokens of this `PRINCIPAL`")

@@ -15,7 +15,7 @@ import (
 
 // upgradeFlags are the flags of "cluster change-version".
 type upgradeFlags struct {
-	image                                 string
+	image, version                        string
 	noWait, harden, onlyCheck, skipChecks bool
 	drain                                 drainFlags
 }
@@ -37,7 +37,8 @@ An image with a later major version of PostgreSQL also converts the data, after 
 a backup. The database is down for that. If it fails, the cluster keeps its version.
 
 The hosts need room for one additional node. The project's quota does not.`
-	c.Example += " --image-id kubernetes-v1.37.1"
+	c.Example += " --version v1.37.1\n  pleiad cluster change-version demo --image-id kubernetes-v1.37.1"
+	c.Flags().StringVar(&f.version, "version", "", "`VERSION` to upgrade to, or latest; it chooses the image")
 	c.Flags().StringVarP(&f.image, "image-id", "i", "", "`ID|NAME` of the new node image")
 	c.Flags().BoolVar(&f.onlyCheck, "check", false, "only look for what stands in the upgrade's way")
 	c.Flags().BoolVar(&f.skipChecks, "skip-checks", false, "do not look for removed APIs and disruption budgets first")
@@ -60,10 +61,7 @@ func (f *upgradeFlags) run(ctx context.Context, s *session, api *client.Client, 
 	if err != nil {
 		return err
 	}
-	if err := s.prompt.ask(question{flag: "image-id", prompt: "Node image (id or name)", value: &f.image}); err != nil {
-		return err
-	}
-	to, err := images.find(ctx, s, f.image)
+	to, err := f.chooseImage(ctx, s, found)
 	if err != nil {
 		return err
 	}

@@ -65,12 +65,14 @@ var vms = resource[types.VM, client.VMs]{
 		{"Machine size", func(v types.VM) string { return v.Size }},
 		{"PCI devices", func(v types.VM) string { return devicesText(v.Devices) }},
 	},
-	state:   func(v types.VM) string { return string(v.State) },
-	list:    client.VMs.List,
-	get:     client.VMs.Get,
-	remove:  client.VMs.Delete,
-	protect: client.VMs.Protect,
-	tasks:   client.VMs.Tasks,
+	state:      func(v types.VM) string { return string(v.State) },
+	people:     vmListing,
+	everywhere: everywhere[types.VM]{kindVM, func(v types.VM) string { return v.ProjectID }},
+	list:       client.VMs.List,
+	get:        client.VMs.Get,
+	remove:     client.VMs.Delete,
+	protect:    client.VMs.Protect,
+	tasks:      client.VMs.Tasks,
 }
 
 func init() { register(forTenants, vmCommand) }
@@ -271,7 +273,7 @@ func vmShow(s *session) *cobra.Command {
 			return err
 		}
 		if s.out.format != formatBare {
-			return vms.print(s.out, *v)
+			return vms.print(ctx, s, *v)
 		}
 		return errors.Join(printScriptedVM(s.out.w, v), printConnections(ctx, s, api, vms.ref(*v)))
 	})
@@ -338,6 +340,6 @@ func vmsOf[T, C any](s *session, r resource[T, C], list func(C, context.Context,
 		if err != nil {
 			return err
 		}
-		return vms.printAll(s.out, all)
+		return vms.printAll(ctx, s, all)
 	})
 }

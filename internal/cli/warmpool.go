@@ -67,7 +67,7 @@ func warmPoolCommand(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return clusters.printAll(s.out, all)
+		return clusters.printAll(ctx, s, all)
 	})
 	return warmPools.command(s, warmPoolCreate(s), resize, list, warmPoolListNodes(s))
 }
@@ -82,7 +82,7 @@ func warmPoolListNodes(s *session) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return vms.printAll(s.out, all)
+		return vms.printAll(ctx, s, all)
 	})
 }
 

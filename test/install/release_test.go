@@ -35,7 +35,7 @@ func check(t *testing.T, err error) {
 func env(t *testing.T, name string) string {
 	t.Helper()
 	if os.Getenv(name) == "" {
-		t.Fatalf("%s is not set: run these tests with `make release-test` or `make test-install`", name)
+		t.Fatalf("%s is not set: run these tests with `make release-test`, `make test-install` or `make test-windows`", name)
 	}
 	return os.Getenv(name)
 }
