@@ -80,7 +80,7 @@ func (a Apply) runStage(ctx context.Context, c *Client, changes []types.ObjectCh
 func (a Apply) firstStep(change types.ObjectChange) types.StepSpec {
 	spec := types.StepSpec{
 		Set: a.Set.Name, Action: change.Action,
-		Document: change.Current, ObjectID: change.ObjectID, Origin: change.Origin,
+		Document: change.Current, ObjectID: change.ObjectID, Origin: change.Origin, Adopts: change.Adopts,
 	}
 	if change.Document != nil {
 		spec.Document = a.Set.Documents[*change.Document]

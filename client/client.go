@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -15,7 +16,6 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/retry/failover"
 )
 
@@ -46,6 +46,10 @@ type Options struct {
 	Strict bool
 	// Timeout of a call; 0 means 90 seconds, which is longer than the server's own timeout.
 	Timeout time.Duration
+	// MaxWait is how long a call waits in all while the server answers 429 with Retry-After; 0 means Timeout.
+	// Each attempt has its own Timeout. Waiting, if set, is called before each wait.
+	MaxWait time.Duration
+	Waiting func(time.Duration)
 }
 
 const (
@@ -87,6 +91,7 @@ func New(o Options) (*Client, error) {
 	if c.timeout == 0 {
 		c.timeout = defaultTimeout
 	}
+	c.patience = patience{limit: cmp.Or(o.MaxWait, c.timeout), waiting: o.Waiting}
 	for _, text := range o.Endpoints {
 		u, err := parseEndpoint(text)
 		if err != nil {
@@ -125,6 +130,8 @@ type ResponseError struct {
 	Status    int    // HTTP status
 	RequestID string // identifies the request in the server's log
 	Cause     *types.Error
+
+	retryAfter time.Duration
 }
 
 // Error returns the server's message.
@@ -241,13 +248,12 @@ func responseError(response *http.Response) error {
 		e.Cause = types.Errorf(types.CodeInternalError, "unexpected response with HTTP status %s", response.Status).
 			WithAction("check that the endpoint is a Pleiad server and not a proxy")
 	}
+	e.retryAfter = retryAfter(response.Header, e.Cause.Data, time.Now())
 	return e
 }
 
 // call sends v as JSON, unless it is nil, and decodes the response into answer.
 func (c *Client) call(ctx context.Context, method, path string, v, answer any) error {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
 	r := request{method: method, path: path}
 	if v != nil {
 		body, err := json.Marshal(v)
@@ -258,22 +264,20 @@ func (c *Client) call(ctx context.Context, method, path string, v, answer any) e
 		r.rewind = func() io.Reader { return bytes.NewReader(body) }
 		r.header = http.Header{"Content-Type": {"application/json"}}
 	}
-	for {
+
+	return c.patience.repeat(ctx, path, func() error {
+		ctx, cancel := context.WithTimeout(ctx, c.timeout)
+		defer cancel()
 		if r.rewind != nil {
 			r.body = r.rewind()
 		}
+
 		response, err := c.open(ctx, r)
-		if err == nil {
-			return decode(response, answer)
-		}
-		// A throttled request has had no effect. Longer waits are left to the caller.
-		if e := types.AsError(err); e.Code != types.CodeTooManyRequests || e.Data["retryAfter"] != "1" {
+		if err != nil {
 			return err
 		}
-		if !retry.Pause(ctx, time.Second) {
-			return err
-		}
-	}
+		return decode(response, answer)
+	})
 }
 
 // decode decodes a response and closes its body.

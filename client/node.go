@@ -75,10 +75,13 @@ func (c Clusters) Alerts(ctx context.Context, id string) ([]types.ClusterAlert, 
 	return all[types.ClusterAlert](ctx, c.c, at("clusters", id, "alerts"))
 }
 
-func (c *Client) download(ctx context.Context, path string) (io.ReadCloser, error) {
-	response, err := c.open(ctx, request{method: http.MethodGet, path: path})
-	if err != nil {
-		return nil, err
-	}
-	return response.Body, nil
+func (c *Client) download(ctx context.Context, path string) (body io.ReadCloser, err error) {
+	err = c.patience.repeat(ctx, path, func() error {
+		response, err := c.open(ctx, request{method: http.MethodGet, path: path})
+		if err == nil {
+			body = response.Body
+		}
+		return err
+	})
+	return body, err
 }

@@ -61,6 +61,7 @@ type connection struct {
 	userAgent string
 	strict    bool
 	timeout   time.Duration
+	patience  patience
 	firstByte time.Duration // firstByteTimeout, shorter in tests
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/pleiad/pleiad/client/types"
 )
@@ -60,5 +61,39 @@ func TestThrottledClientWaits(t *testing.T) {
 	}
 	if _, err := c.Tasks.Wait(t.Context(), "1", nil); err != nil {
 		t.Errorf("got %v, want polling instead of the refused stream", err)
+	}
+}
+
+func TestClientWaitsAsLongAsAProxySays(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int32
+	ca := newAuthority(t)
+	c := ca.client(ca.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case strings.HasSuffix(r.URL.Path, "/later"), strings.HasSuffix(r.URL.Path, "/login"):
+			w.Header().Set("Retry-After", map[bool]string{true: "3600", false: "60"}[r.Method == http.MethodGet])
+			w.WriteHeader(http.StatusTooManyRequests)
+		case requests.Add(1) == 1:
+			w.Header().Set("Retry-After", "2")
+			http.Error(w, "slow down", http.StatusTooManyRequests)
+		default:
+			fmt.Fprint(w, `{"id":"1"}`)
+		}
+	})).URL)
+
+	var waits []time.Duration
+	c.patience.waiting = func(d time.Duration) { waits = append(waits, d) }
+	if _, err := c.Files.Plan(t.Context(), types.FileSet{Name: "set"}); err != nil {
+		t.Errorf("got %v, want a second attempt", err)
+	}
+	if _, err := c.Tenants.Get(t.Context(), "later"); err == nil {
+		t.Error("got no error for a wait beyond the limit")
+	}
+	if _, err := c.Auth.Login(t.Context(), types.LoginSpec{Username: "ada"}); err == nil {
+		t.Error("got no error for a throttled login")
+	}
+
+	if len(waits) != 1 || waits[0] != 2*time.Second {
+		t.Errorf("got the waits %v, want only 2s", waits)
 	}
 }

@@ -15,8 +15,10 @@ type FileSet struct {
 	// Values: prune, delete, compare, forget.
 	Mode FileMode `json:"mode,omitempty"`
 	// Also compare the VMs of these objects with what their hosts have.
-	AskHosts bool        `json:"askHosts,omitempty"`
-	Layout   *FileLayout `json:"layout,omitempty"`
+	AskHosts bool `json:"askHosts,omitempty"`
+	// Count the described objects that you may delete as created by the set, so that it can prune them.
+	Adopt  bool        `json:"adopt,omitempty"`
+	Layout *FileLayout `json:"layout,omitempty"`
 }
 
 // FileLayout says where the documents of a set come from.
@@ -53,7 +55,9 @@ type FilePlan struct {
 	// In the order in which they must be made.
 	Changes []ObjectChange `json:"changes"`
 	// Number of objects that match their documents.
-	Unchanged int           `json:"unchanged"`
+	Unchanged int `json:"unchanged"`
+	// What the set has created and no longer describes. Only with a layout, and without a mode.
+	Leftovers []string      `json:"leftovers,omitempty"`
 	Quotas    []QuotaChange `json:"quotas,omitempty"`
 	// Only with askHosts. Applying the plan does not remove them.
 	OnHosts []HostDifference `json:"onHosts,omitempty"`
@@ -79,6 +83,12 @@ type ObjectChange struct {
 	Steps       []PlanStep   `json:"steps,omitempty"`
 	// What has changed since the last apply, and who has changed it.
 	Drift []string `json:"drift,omitempty"`
+	// What changes in the set's record of the object.
+	Record []string `json:"record,omitempty"`
+	// Whether that changes if or how a later plan deletes it.
+	DecidesDeletion bool `json:"decidesDeletion,omitempty"`
+	// Whether the set adopts the object.
+	Adopts bool `json:"adopts,omitempty"`
 	// For an object that has left the set, that of the last apply.
 	Origin Origin `json:"origin,omitzero"`
 }
@@ -181,6 +191,8 @@ type StepSpec struct {
 	Approved []string `json:"approved,omitempty"`
 	// Task of the upload that the previous answer has asked for.
 	UploadTaskID string `json:"uploadTaskId,omitempty"`
+	// From the plan.
+	Adopts bool `json:"adopts,omitempty"`
 	// From the plan.
 	Origin Origin `json:"origin,omitzero"`
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -84,19 +83,23 @@ func planFiles(ctx context.Context, s *server, set model.FileSet) (plan model.Fi
 	return plan, err
 }
 
-// rehearsing limits the work that may fork the store.
+// rehearsing limits the work that may fork the store. Each user has one turn at a time, so that nobody takes all of them.
 func rehearsing(ctx context.Context, s *server, work func() error) error {
+	if !rightsOf(ctx).all {
+		leave, err := s.limits.awaitPlanning(ctx, noteOf(ctx))
+		if err != nil {
+			return err
+		}
+		defer leave()
+	}
+
 	select {
 	case s.planning <- struct{}{}:
 		defer func() { <-s.planning }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-
-	start := time.Now()
-	err := work()
-	noteOf(ctx).scanned += scanSize * int(time.Since(start)/s.limits.reads.Interval) // so no caller keeps more than one plan going
-	return err
+	return work()
 }
 
 func applyStep(ctx context.Context, s *server, spec model.StepSpec) (model.StepResult, error) {

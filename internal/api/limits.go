@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"net/netip"
 	"time"
@@ -18,6 +19,7 @@ type limits struct {
 
 	reads, changes, logins, manual, nodeKiB, beats throttle.Rate
 	open, openOfNode, consoles                     throttle.Slots
+	plans                                          throttle.Queues
 }
 
 func newLimits() *limits {
@@ -50,6 +52,22 @@ func (l *limits) admitConsole(n *note) (release func(), _ error) {
 		return nil, model.Errorf(model.CodeTooManyRequests, "you already have the maximum of %d open consoles, shells and logs", l.consoles.Max).WithAction("close one")
 	}
 	return func() { l.consoles.Release(party) }, nil
+}
+
+// longestQueueing leaves a plan most of its request's time.
+const longestQueueing = 10 * time.Second
+
+// awaitPlanning waits until no other plan of the user is being made.
+func (l *limits) awaitPlanning(ctx context.Context, n *note) (leave func(), _ error) {
+	party := "user " + policy.Party(n.caller)
+	queueing, cancel := context.WithTimeout(ctx, longestQueueing)
+	defer cancel()
+
+	leave, err := l.plans.Enter(queueing, party)
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), throttle.Refusal("plans at once from "+party, time.Second))
+	}
+	return leave, nil
 }
 
 func (l *limits) admitLogin(n *note) error {

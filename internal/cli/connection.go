@@ -14,10 +14,11 @@ import (
 
 // connection provides the API client for the target, and probes other servers.
 type connection struct {
-	config  *contextFile
-	log     *commandLog
-	version string         // for the User-Agent header
-	client  *client.Client // nil until first used
+	progress *progressDisplay
+	config   *contextFile
+	log      *commandLog
+	version  string         // for the User-Agent header
+	client   *client.Client // nil until first used
 }
 
 var errNoTarget = errors.New("no target is set; set one with \"pleiad target set URL\", or set up a new server with \"pleiad setup\"")
@@ -42,6 +43,7 @@ func (cn *connection) api() (*client.Client, error) {
 func (cn *connection) newClient(c config) (*client.Client, error) {
 	options := c.Options("pleiad-cli/" + cn.version)
 	options.Refreshed, options.CAChanged = cn.keep, cn.keepCAs
+	options.Waiting = cn.progress.showWait
 	return client.New(options)
 }
 

@@ -23,13 +23,14 @@ var errDifferent = errors.New("the files differ from the server")
 
 // fileFlags choose the files of "diff" and "apply".
 type fileFlags struct {
-	paths                   []string
-	prune, forget, askHosts bool
+	paths                          []string
+	prune, adopt, forget, askHosts bool
 }
 
 func (f *fileFlags) define(flags *pflag.FlagSet) {
 	flags.StringArrayVarP(&f.paths, "file", "f", nil, "read this `FILE`, the files in this directory, or - for standard input (can be repeated)")
 	flags.BoolVar(&f.prune, "prune", false, "also delete what these files have created and no longer describe")
+	flags.BoolVar(&f.adopt, "adopt", false, "count the objects in these files as created by them, so that --prune can delete them later")
 }
 
 // filePlan is the server's plan for some files.
@@ -47,6 +48,9 @@ func (f *fileFlags) plan(ctx context.Context, s *session, api *client.Client) (*
 	if f.prune && f.forget {
 		return nil, usagef("--prune and --forget exclude each other")
 	}
+	if f.adopt && f.forget {
+		return nil, usagef("--adopt and --forget exclude each other")
+	}
 	files, err := local.Loader{Stdin: s.env.Stdin, Getenv: s.env.Getenv}.Load(ctx, f.paths)
 	switch {
 	case err != nil:
@@ -62,7 +66,7 @@ func (f *fileFlags) plan(ctx context.Context, s *session, api *client.Client) (*
 	} else if f.forget {
 		p.request.Mode = types.ModeForget
 	}
-	p.request.AskHosts = f.askHosts
+	p.request.AskHosts, p.request.Adopt = f.askHosts, f.adopt
 	if err := p.ask(ctx, api); err != nil {
 		return nil, err
 	}
@@ -136,7 +140,7 @@ func (p *filePlan) problems() error {
 }
 
 func (p *filePlan) differs() bool {
-	return slices.ContainsFunc(p.Changes, func(c types.ObjectChange) bool { return len(c.Steps) > 0 })
+	return slices.ContainsFunc(p.Changes, func(c types.ObjectChange) bool { return len(c.Steps) > 0 || c.DecidesDeletion })
 }
 
 func init() { register(forEveryone, diffCommand) }
@@ -149,7 +153,8 @@ func diffCommand(s *session) *cobra.Command {
 		Long: `Show each change that "pleiad apply" would make, what users would notice of it, and its effect
 on quotas. Also show where the objects' VMs differ on their hosts. Nothing is changed.
 
-The exit code is 0 if everything matches, 5 if something differs, and 1 if the files cannot be applied.`,
+The exit code is 0 if everything matches, 5 if something differs, also in what a later deletion would do,
+and 1 if the files cannot be applied.`,
 		Example: "  pleiad diff -f production/",
 	}
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, _ []string) error {
@@ -183,11 +188,21 @@ func (p *printer) printPlan(plan *types.FilePlan) error {
 		if c.Action == types.ActionRelease {
 			p.say("= %s leaves the set, and stays as it is", c.Object)
 		}
-		if len(c.Steps) > 0 {
+		switch {
+		case len(c.Steps) > 0:
 			counts[c.Action]++
 			p.printChange(c)
+		case c.DecidesDeletion:
+			counts[types.ActionUpdate]++
+			p.printChange(c)
+		case len(c.Record) > 0:
+			p.say("= %s: %s", c.Object, oneLine(strings.Join(c.Record, "; ")))
 		}
 	}
+	for _, object := range plan.Leftovers {
+		p.say("? %s was created by this set, but is no longer in its files; --prune deletes it", object)
+	}
+
 	if len(counts) == 0 {
 		p.say("No changes in %s.", model.Count(plan.Unchanged, "object"))
 		return nil
@@ -204,7 +219,13 @@ func (p *printer) printPlan(plan *types.FilePlan) error {
 }
 
 func (p *printer) printChange(c types.ObjectChange) {
-	p.say("%s %s", actionSigns[c.Action], c.Object)
+	p.say("%s %s", cmp.Or(actionSigns[c.Action], actionSigns[types.ActionUpdate]), c.Object)
+	for _, change := range c.Record {
+		if p.format == formatBare && len(c.Steps) == 0 {
+			_, _ = fmt.Fprintf(p.w, "%s\t%s\tnone\t%s\n", c.Action, oneLine(c.Object), oneLine(change))
+		}
+		p.say("    %s", oneLine(change))
+	}
 	for _, change := range c.Drift {
 		p.say("    since the last apply: %s", oneLine(change))
 	}

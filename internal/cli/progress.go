@@ -33,6 +33,13 @@ func (d *progressDisplay) showTask(task types.Task, label string) (show func(typ
 	return v.show, p.close
 }
 
+// showWait explains a pause that a person would notice.
+func (d *progressDisplay) showWait(wait time.Duration) {
+	if wait > 2*time.Second && !d.quiet {
+		fmt.Fprintf(d.w, "The server has too many requests; waiting %s\n", durationText(wait))
+	}
+}
+
 // showWarnings prints the warnings of a task, also for scripts.
 func (d *progressDisplay) showWarnings(task types.Task) {
 	for _, step := range task.Steps {

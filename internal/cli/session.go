@@ -41,7 +41,7 @@ func newSession(env Env) *session {
 		prompt:   &prompter{in: env.Stdin, out: env.Stderr, answerTimeout: pipedAnswerTimeout},
 		config:   &contextFile{getenv: env.Getenv},
 	}
-	s.conn = &connection{config: s.config, log: s.log, version: env.Version}
+	s.conn = &connection{progress: s.progress, config: s.config, log: s.log, version: env.Version}
 	s.scope = &scopeResolver{config: s.config, conn: s.conn}
 	s.tasks = &taskWaiter{conn: s.conn, out: s.out, progress: s.progress, log: s.log}
 	return s

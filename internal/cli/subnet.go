@@ -163,7 +163,7 @@ func subnetUpdate(s *session) *cobra.Command {
 	var spec types.SubnetUpdateSpec
 	var dns, addresses, dockerCIDR string
 	var mtu int
-	c := subnets.objectCommand(s, "update", "Rename a subnet, add addresses to it, or change its MTU", nil)
+	c := subnets.objectCommand(s, "update", "Change the name, the range, the name servers or the MTU of a subnet", nil)
 	c.RunE = s.run(func(ctx context.Context, api *client.Client, args []string) error {
 		found, err := subnets.resolve(ctx, s, args[0])
 		if err != nil {
@@ -182,7 +182,7 @@ func subnetUpdate(s *session) *cobra.Command {
 		if c.Flags().Changed("docker-cidr") {
 			spec.DockerCIDR = &dockerCIDR
 		}
-		if onlyName := spec.CIDR+spec.HostID == "" && spec.MTU == nil && spec.DockerCIDR == nil; onlyName {
+		if onlyName := spec.CIDR+spec.HostID+spec.Gateway+dns+addresses == "" && spec.MTU == nil && spec.DockerCIDR == nil; onlyName {
 			if err := s.prompt.ask(question{flag: "name", prompt: "Subnet name", value: &spec.Name}); err != nil {
 				return err
 			}
@@ -193,11 +193,12 @@ func subnetUpdate(s *session) *cobra.Command {
 		}
 		return subnets.finish(ctx, s, task, found.Name)
 	})
-	c.Long = `Rename a subnet, or add addresses to a subnet without any. Clusters need addresses, and
-Photon's clients create subnets without them.
+	c.Long = `Change a subnet. Its range can grow, and can shrink as far as its addresses are free. New name servers,
+a new MTU and a new range for Docker apply to the VMs and nodes that are created afterwards.
 
-A new MTU or range for Docker applies to the VMs and nodes that are created afterwards.`
+--cidr and --gateway are only for a subnet without addresses, as Photon's clients create them.`
 	c.Example = `  pleiad subnet update nodes --name pods
+  pleiad subnet update nodes --dns 10.0.0.53,10.0.1.53 --range 10.0.0.50-10.0.0.249
   pleiad subnet update nodes --cidr 10.0.0.0/24 --range 10.0.0.100-10.0.0.199`
 	c.Flags().StringVarP(&spec.Name, "name", "n", "", "new `NAME` of the subnet")
 	c.Flags().StringVar(&spec.HostID, "host", "", "`ID|NAME` of the new gateway of a network that Pleiad has created")

@@ -122,9 +122,9 @@ type Subnet struct {
 	Host        string   `json:"host,omitzero" ref:"Host" doc:"Gateway of a network that Pleiad creates."`
 	CIDR        string   `json:"cidr,omitzero" file:"fixed" doc:"Addresses of the network. Without them, VMs use DHCP."`
 	Gateway     string   `json:"gateway,omitzero" file:"fixed" doc:"Address of the router."`
-	DNS         []string `json:"dns,omitzero" file:"fixed" doc:"Addresses of name servers."`
-	RangeStart  string   `json:"rangeStart,omitzero" file:"fixed" doc:"First address that Pleiad assigns."`
-	RangeEnd    string   `json:"rangeEnd,omitzero" file:"fixed" doc:"Last address that Pleiad assigns."`
+	DNS         []string `json:"dns,omitzero" doc:"Addresses of name servers. Existing VMs keep theirs."`
+	RangeStart  string   `json:"rangeStart,omitzero" doc:"First address that Pleiad assigns."`
+	RangeEnd    string   `json:"rangeEnd,omitzero" doc:"Last address that Pleiad assigns."`
 	Tenant      string   `json:"tenant,omitzero" file:"fixed" ref:"Tenant" doc:"The only tenant that can use it."`
 	Project     string   `json:"project,omitzero" file:"fixed" ref:"Project" doc:"The only TENANT/PROJECT that can use it."`
 	Unfiltered  *bool    `json:"unfiltered,omitzero" file:"fixed" doc:"Whether VMs may use any address."`

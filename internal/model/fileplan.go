@@ -12,6 +12,7 @@ type FileSet struct {
 	Documents []string `json:"documents" maxItems:"10000" doc:"One object each, in JSON or YAML."`
 	Mode      FileMode `json:"mode,omitempty" enum:"prune,delete,compare,forget" doc:"Default: create and update the objects, and delete none."`
 	AskHosts  bool     `json:"askHosts,omitempty" doc:"Also compare the VMs of these objects with what their hosts have."`
+	Adopt     bool     `json:"adopt,omitempty" doc:"Count the described objects that you may delete as created by the set, so that it can prune them."`
 
 	Layout *FileLayout `json:"layout,omitempty"`
 }
@@ -44,6 +45,7 @@ type FilePlan struct {
 	ID        string           `json:"id" doc:"Digest of the changes. It stays the same as long as they do."`
 	Changes   []ObjectChange   `json:"changes" doc:"In the order in which they must be made."`
 	Unchanged int              `json:"unchanged" doc:"Number of objects that match their documents."`
+	Leftovers []string         `json:"leftovers,omitempty" doc:"What the set has created and no longer describes. Only with a layout, and without a mode."`
 	Quotas    []QuotaChange    `json:"quotas,omitempty"`
 	OnHosts   []HostDifference `json:"onHosts,omitempty" doc:"Only with askHosts. Applying the plan does not remove them."`
 	Problems  []Remark         `json:"problems,omitempty" doc:"All reasons why the plan cannot be applied."`
@@ -61,6 +63,10 @@ type ObjectChange struct {
 	Differences []Difference `json:"differences,omitempty"`
 	Steps       []PlanStep   `json:"steps,omitempty"`
 	Drift       []string     `json:"drift,omitempty" doc:"What has changed since the last apply, and who has changed it."`
+
+	Record          []string `json:"record,omitempty" doc:"What changes in the set's record of the object."`
+	DecidesDeletion bool     `json:"decidesDeletion,omitempty" doc:"Whether that changes if or how a later plan deletes it."`
+	Adopts          bool     `json:"adopts,omitempty" doc:"Whether the set adopts the object."`
 
 	Origin Origin `json:"origin,omitzero" doc:"For an object that has left the set, that of the last apply."`
 }
@@ -148,6 +154,7 @@ type StepSpec struct {
 	ObjectID     string       `json:"objectId,omitempty" maxLength:"64" doc:"From the plan, and later from the previous answer."`
 	Approved     []string     `json:"approved,omitempty" maxItems:"1000" doc:"Ids of the plan's remaining steps. Any other step is refused as stale."`
 	UploadTaskID string       `json:"uploadTaskId,omitempty" maxLength:"64" doc:"Task of the upload that the previous answer has asked for."`
+	Adopts       bool         `json:"adopts,omitempty" doc:"From the plan."`
 
 	Origin Origin `json:"origin,omitzero" doc:"From the plan."`
 }

@@ -13,7 +13,7 @@ func (s *site) send(line, body, prefer string) (status int, answer string) {
 	s.T.Helper()
 	method, path, _ := strings.Cut(line, " ")
 	request := must(http.NewRequestWithContext(s.T.Context(), method, s.server.URL+path, strings.NewReader(body)))
-	request.Header = http.Header{"Authorization": {"Bearer admin"}, "Content-Type": {"application/json"}, "Prefer": {prefer}}
+	request.Header = http.Header{"Authorization": {"Bearer " + s.env["PLEIAD_TOKEN"]}, "Content-Type": {"application/json"}, "Prefer": {prefer}}
 
 	response, err := s.server.Client().Do(request)
 	if err != nil {

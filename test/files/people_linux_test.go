@@ -202,7 +202,8 @@ func TestGuessesChangeNothing(t *testing.T) {
 			continue // these create what was asked for, never end, or touch this machine
 		}
 
-		env := cli.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return s.env[name] }}
+		env := cli.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard}
+		env.Getenv = func(name string) string { return s.env[name] }
 		cli.Run(t.Context(), env, append([]string{"--yes"}, strings.Fields(typed)...))
 		if after := countTasks(); after != before && !strings.HasPrefix(meant, "vm networks") {
 			t.Errorf("%s has started a task, want none", typed)

@@ -42,7 +42,7 @@ func TestWindows(t *testing.T) {
 
 	// kubectl runs the command in the kubeconfig.
 	id := strings.Fields(w.pleiad("-n", "cluster", "list"))[0]
-	expect(t, w.pleiad("cluster", "credential", id), `"kind": ?"ExecCredential"`, "clientCertificateData|token")
+	expect(t, w.pleiad("cluster", "credential", server.URL, id), `"kind": ?"ExecCredential"`, "clientCertificateData|token")
 
 	// In cmd, the manual's line sets the variables.
 	w.write(`C:\env.bat`, "@echo off\r\nfor /f \"delims=\" %%i in ('C:\\pleiad.exe cluster env demo') do %%i\r\necho %KUBECONFIG%\r\n")

@@ -131,3 +131,25 @@ func TestBackupSchedule(t *testing.T) {
 	s.edit("others.tf", schedule, "")
 	s.Apply("set the backup schedule")
 }
+
+// TestTenantPlansManyResources needs a user who is not exempt from the server's limits.
+func TestTenantPlansManyResources(t *testing.T) {
+	s := newSite(t, "base.tf")
+	s.edit("base.tf", `vic = ["Viewer"]`, `ada = ["Contributor"]`)
+	s.Write("ssd.tf", block(`resource "pleiad_flavor" "ssd"`, `name = "ssd"`, `type = "persistent-disk"`, `cost = { "persistent-disk" = 1 }`))
+	s.Run(0, "apply -auto-approve")
+
+	ada := s.as("ada")
+	ada.Write("disks.tf", block(`resource "pleiad_disk" "many"`,
+		`count = 500`, `name = "disk-${count.index}"`, `project = "acme/web"`, `flavor = "ssd"`, `size_gb = 1`))
+	ada.Run(0, "init")
+	ada.Run(0, "plan", "500 to add", "!TooManyRequests")
+}
+
+func TestNameServersChangeInPlace(t *testing.T) {
+	s := newSite(t, "base.tf", "shop.tf")
+	s.Run(0, "apply -auto-approve")
+
+	s.edit("base.tf", `["100.64.0.2"]`, "[\"192.0.2.53\"]\nrange_end = \"100.64.0.99\"")
+	s.Apply("will keep the old ones", "1 changed, 0 destroyed")
+}

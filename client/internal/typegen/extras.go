@@ -13,6 +13,7 @@ var extras = []string{
 	"OptionBackup", "OptionUndo", "PrecedesDeletion", "StepLastBackup", "StepFirstBackup", "OptionUndoTime",
 
 	"OpBackUpData", "PartVolume", "ConsistencyUnused", "DataSchedule.IsOn", "DataSchedule.Kept",
+	"AsError",
 	"BackupSchedule.Interval", "BackupSchedule.Kept",
 	"Cluster.AddOn", "Cluster.LogRetention", "Cluster.NodeDiskGB", "Cluster.Pool", "Cluster.RestoreTestInterval", "defaultTestMinutes",
 	"ChangePreview.LosesData",

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/internal/input"
@@ -49,10 +50,14 @@ func (l Login) Overridden(getenv func(string) string) (_ Login, err error) {
 	return l, nil
 }
 
+// maxWait is how long the command line and the provider wait for a server that throttles one of their requests.
+const maxWait = 15 * time.Minute
+
 // Options returns those of a client with this login.
 func (l Login) Options(userAgent string) client.Options {
 	return client.Options{
 		Endpoints: append([]string{l.Target}, l.Others...), Token: l.Token, RefreshToken: l.RefreshToken,
 		CAFingerprint: l.Fingerprint, NextCAFingerprint: l.NextFingerprint, UserAgent: userAgent, Strict: true,
+		MaxWait: maxWait,
 	}
 }

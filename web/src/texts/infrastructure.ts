@@ -147,7 +147,7 @@ export const infrastructureTexts = {
     add: "Create subnet",
     change: "Change",
     changeTitle: (name: string) => `Change ${name}`,
-    fixedAddresses: "A subnet's addresses cannot change. For other addresses, create another subnet.",
+    fixedAddresses: "The CIDR and the gateway cannot change. Existing VMs keep their name servers.",
     proposal: "Proposal",
     proposalOf: (network: string, cidr = "") => [network, cidr].filter(Boolean).join(" · "),
     newNetwork: "A new network that Pleiad creates",

@@ -39,6 +39,10 @@ func (c *cursors) set(subnetID string, a netip.Addr) {
 // Lease gives each of the owners a free address of a subnet. It looks for free addresses
 // in the store's cache, and makes the transaction depend only on those it takes.
 func (l *Ledger) Lease(tx *store.Tx, s *model.Subnet, h Holder, owners []string) ([]netip.Addr, error) {
+	if stored, err := store.Subnets.Get(tx, s.ID); err == nil { // its range may have changed since the caller has read it
+		s = stored
+	}
+
 	overLimit := l.CheckLimit(tx, s, h, len(owners))
 	start, end := netip.MustParseAddr(s.RangeStart), netip.MustParseAddr(s.RangeEnd)
 	reserved := append(slices.Clone(s.DNS), s.Gateway)
@@ -155,7 +159,7 @@ func tooFewAddresses(s *model.Subnet, free, total, needed int) *model.Error {
 		"subnet %s has %d free addresses of %d (%s to %s), and %d are needed",
 		s.Name, free, total, s.RangeStart, s.RangeEnd, needed).
 		With("subnet", s.ID).With("free", fmt.Sprint(free)).With("needed", fmt.Sprint(needed)).
-		WithAction("delete unused VMs or clusters, or use another subnet")
+		WithAction("delete unused VMs or clusters, use another subnet, or ask an operator to enlarge the range with 'pleiad subnet update SUBNET --range START-END'")
 }
 
 // MAC derives a locally administered hardware address from an IPv4 address. It is unique within

@@ -80,19 +80,27 @@ func rangeSize(s *model.Subnet) int {
 func CountAddresses(r store.Reader, s *model.Subnet) (model.AddressCount, error) {
 	total := rangeSize(s)
 	count := model.AddressCount{Total: total, Free: total}
-	// The leases of a subnet are adjacent, because their keys start with its id.
-	for q := (store.Query{After: s.ID + ",", Limit: 256}); ; {
+	err := EachLease(r, s.ID, func(l *model.Lease) {
+		if InRange(s, l.Address) {
+			count.Free--
+		}
+	})
+	return count, err
+}
+
+// EachLease calls visit for the leases of a subnet.
+func EachLease(r store.Reader, subnetID string, visit func(*model.Lease)) error {
+	// They are adjacent, because their keys start with its id.
+	for q := (store.Query{After: subnetID + ",", Limit: 256}); ; {
 		leases, _, err := Leases.List(r, q)
 		if err != nil || len(leases) == 0 {
-			return count, err
+			return err
 		}
 		for _, l := range leases {
-			if l.SubnetID != s.ID {
-				return count, nil
+			if l.SubnetID != subnetID {
+				return nil
 			}
-			if InRange(s, l.Address) {
-				count.Free--
-			}
+			visit(l)
 		}
 		q.After = leases[len(leases)-1].Key()
 	}

@@ -19,7 +19,7 @@ func init() {
 		lookup:   func(v View, k manifest.Key) []*model.Subnet { return named(v, store.Subnets, k.Name) },
 		describe: describeSubnet, create: createSubnet, update: updateSubnet,
 		unfixed: func(n *model.Subnet, d model.Difference) bool {
-			return n.CIDR == "" && slices.Contains([]string{"cidr", "gateway", "dns", "rangeStart", "rangeEnd"}, d.Path[0])
+			return n.CIDR == "" && slices.Contains([]string{"cidr", "gateway"}, d.Path[0])
 		},
 	}
 }

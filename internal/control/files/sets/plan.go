@@ -201,7 +201,8 @@ func (it *item) checkProgress(t *target, op *objects.Operation) error {
 // classify sums up a change from the object's first state. An item without an action is unchanged.
 func (p *planner) classify(it *item, t *target, first *objects.Operation) {
 	it.ObjectID, it.Differences, it.Action = t.Entity.ID, t.Changed, ""
-	remembered := t.record.Document == it.public && t.record.Set == p.set.Name && !t.record.Unfinished &&
+	it.Adopts = p.adopts(it, t)
+	remembered := t.record.Document == it.public && t.record.Set == p.set.Name && !t.record.Unfinished && !it.Adopts &&
 		(p.set.Layout == nil || t.record.Origin == it.Origin)
 	switch {
 	case it.leaves && first == nil:
@@ -217,6 +218,7 @@ func (p *planner) classify(it *item, t *target, first *objects.Operation) {
 	case p.set.Mode == model.ModeCompare, !remembered && manages(p.view, t.Entity):
 		it.Action = model.ActionTrack
 	}
+	p.noteRecord(it, t)
 	if p.set.Mode == model.ModeCompare && t.Exists() {
 		it.Current = manifest.Public(t.Current)
 	}

@@ -38,7 +38,7 @@ func (p *planner) leftOut(ctx context.Context, items []*item) (pruned []*item) {
 		p.report(&p.plan.Problems, &item{}, model.Errorf(model.CodeNameTaken, "other users have applied a set %s that shares no object with these files", p.set.Name).
 			WithAction("give yours another name, or apply all files of that set together"))
 		return nil
-	case p.set.Mode != model.ModePrune:
+	case p.set.Mode != model.ModePrune && p.set.Layout == nil: // Terraform plans one object of a set at a time
 		return nil
 	}
 
@@ -46,6 +46,8 @@ func (p *planner) leftOut(ctx context.Context, items []*item) (pruned []*item) {
 	for _, r := range records {
 		switch {
 		case f.described[r.ID] || !seesRecord(p.view, r):
+		case f.has(r) && p.set.Mode != model.ModePrune:
+			p.noteLeftover(r)
 		case f.has(r):
 			pruned = append(pruned, p.prune(r)...)
 		default:
@@ -53,7 +55,7 @@ func (p *planner) leftOut(ctx context.Context, items []*item) (pruned []*item) {
 		}
 	}
 
-	if strangers > 0 && f.unnamed {
+	if strangers > 0 && f.unnamed && p.set.Mode == model.ModePrune {
 		p.report(&p.plan.Warnings, &item{}, model.Errorf(model.CodeNameTaken, "other files at the same path, which share no object with these, have applied %s; --prune leaves that alone",
 			model.Count(strangers, "object")).WithAction("name each set in a document of kind Set, and delete by hand what you no longer need"))
 	}

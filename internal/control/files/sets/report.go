@@ -111,7 +111,7 @@ func (p *planner) summarize(done []*item) {
 	digested := []any{p.set.Name}
 	var previous *item
 	for _, it := range done {
-		if it.Action == "" || it.Action == model.ActionTrack {
+		if it.Action == "" || it.Action == model.ActionTrack && !it.DecidesDeletion {
 			p.plan.Unchanged++
 		}
 		if it.Action == "" {
@@ -123,6 +123,9 @@ func (p *planner) summarize(done []*item) {
 			}
 		}
 		p.plan.Changes, previous = append(p.plan.Changes, it.ObjectChange), it
+		if it.DecidesDeletion {
+			digested = append(digested, it.Object, it.ObjectID, it.public, it.Adopts)
+		}
 		for _, step := range it.Steps {
 			if step.ID != "" {
 				digested = append(digested, it.Object, it.ObjectID, it.public, step.ID)

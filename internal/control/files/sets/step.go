@@ -12,6 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/files/objects"
 	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
@@ -82,6 +83,12 @@ func (s *Service) uploaded(ctx context.Context, taskID string) (string, error) {
 func (st *step) apply(ctx context.Context) (none model.StepResult, _ error) {
 	if err := st.compare(manifest.Public(st.document)); err != nil {
 		return none, err
+	}
+	if st.spec.Adopts && st.Exists() {
+		if err := st.view(st.user).Require(policy.Delete, st.Entity); err != nil {
+			return none, err
+		}
+		st.record.Creator = st.spec.Set
 	}
 	if st.spec.UploadTaskID != "" && st.Exists() {
 		st.record.Creator, st.record.Unfinished = st.spec.Set, true

@@ -102,7 +102,7 @@ func (s *Service) checkNeighbors(tx *store.Tx, n *model.Subnet) error {
 			return err.With("id", o.ID)
 		}
 	}
-	return s.checkOverlap(tx, n)
+	return checkOverlap(tx, n)
 }
 
 // conflict returns why there would be no wall between two subnets that need one, or nil.

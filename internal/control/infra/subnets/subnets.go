@@ -104,7 +104,7 @@ func users(tx *store.Tx, id string) (string, error) {
 
 // SetDefaultSubnet makes a subnet its owner's default for requests that do not specify one.
 func (s *Service) SetDefaultSubnet(ctx context.Context, id string) (*model.Task, error) {
-	return s.change(ctx, "SET_DEFAULT_NETWORK", id, func(tx *store.Tx, n *model.Subnet) error {
+	return s.change(ctx, "SET_DEFAULT_NETWORK", id, func(tx *store.Tx, n *model.Subnet, _ *model.Step) error {
 		others, _, err := store.Subnets.List(tx, store.Query{Index: "default", Value: n.Owner()})
 		if err != nil {
 			return err
@@ -128,7 +128,7 @@ func (s *Service) SetPortGroups(ctx context.Context, id string, portGroups []str
 	if err := complete(&model.SubnetCreateSpec{PortGroups: model.PortGroups{Names: portGroups}}); err != nil {
 		return nil, err
 	}
-	return s.change(ctx, "SET_PORT_GROUPS", id, func(tx *store.Tx, n *model.Subnet) error {
+	return s.change(ctx, "SET_PORT_GROUPS", id, func(tx *store.Tx, n *model.Subnet, _ *model.Step) error {
 		if n.HostID != "" {
 			return model.Errorf(model.CodeInvalidNetworkState, "subnet %s has a network that Pleiad has created", n.Name).With("id", id).WithAction("create another subnet")
 		}
@@ -147,10 +147,9 @@ func (s *Service) SetPortGroups(ctx context.Context, id string, portGroups []str
 	})
 }
 
-// UpdateSubnet changes the name, the gateway, the MTU or the Docker range of a subnet, or
-// gives it a range of addresses if it has none.
+// UpdateSubnet changes the name, the gateway's host, the name servers, the range, the MTU or the Docker range
+// of a subnet, or gives it addresses if it has none.
 func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.SubnetUpdateSpec) (*model.Task, error) {
-	ranged := model.SubnetCreateSpec{CIDR: spec.CIDR, Gateway: spec.Gateway, DNS: spec.DNS, RangeStart: spec.RangeStart, RangeEnd: spec.RangeEnd}
 	addresses := spec.CIDR+spec.Gateway+spec.RangeStart+spec.RangeEnd != "" || len(spec.DNS) > 0
 	onlyName := !addresses && spec.HostID == "" && spec.MTU == nil && spec.DockerCIDR == nil
 	if spec.Name != "" || onlyName {
@@ -158,7 +157,7 @@ func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.Subnet
 			return nil, err
 		}
 	}
-	return s.change(ctx, "UPDATE_NETWORK", id, func(tx *store.Tx, n *model.Subnet) error {
+	return s.change(ctx, "UPDATE_NETWORK", id, func(tx *store.Tx, n *model.Subnet, step *model.Step) (err error) {
 		n.Name = cmp.Or(spec.Name, n.Name)
 		if spec.HostID != "" && spec.HostID != n.HostID {
 			if err := moveGateway(tx, n, spec.HostID); err != nil {
@@ -174,31 +173,22 @@ func (s *Service) UpdateSubnet(ctx context.Context, id string, spec model.Subnet
 		if !addresses {
 			return checkOptions(n)
 		}
-		if n.CIDR != "" {
-			return model.Errorf(model.CodeInvalidNetworkConfig, "privateIpCidr of subnet %s is %s and cannot be changed", n.Name, n.CIDR).
-				With("id", id).WithAction("create another subnet")
-		}
-		ranged.PortGroups = n.PortGroups
-		if err := complete(&ranged); err != nil {
-			return err
-		}
-		n.CIDR, n.Gateway, n.DNS, n.RangeStart, n.RangeEnd = ranged.CIDR, ranged.Gateway, ranged.DNS, ranged.RangeStart, ranged.RangeEnd
-		if err := checkOptions(n); err != nil {
-			return err
-		}
 
-		return s.checkNeighbors(tx, n)
+		step.Warnings, err = s.setAddresses(tx, n, spec)
+		return err
 	})
 }
 
-func (s *Service) change(ctx context.Context, operation, id string, change func(*store.Tx, *model.Subnet) error) (*model.Task, error) {
+func (s *Service) change(
+	ctx context.Context, operation, id string, change func(*store.Tx, *model.Subnet, *model.Step) error,
+) (*model.Task, error) {
 	task := s.CompletedTask(operation, model.Entity{ID: id, Kind: "subnet"})
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		n, err := store.Lookup(tx, store.Subnets, id, model.CodeNetworkNotFound)
 		if err != nil {
 			return err
 		}
-		if err := change(tx, n); err != nil {
+		if err := change(tx, n, &task.Steps[0]); err != nil {
 			return err
 		}
 		return errors.Join(store.Subnets.Put(tx, n), store.Tasks.Put(tx, task))

@@ -80,21 +80,20 @@ func complete(s *model.SubnetCreateSpec) error {
 
 // checkOverlap refuses a subnet whose range overlaps that of another on the same network:
 // two nodes would get the same address.
-func (s *Service) checkOverlap(tx *store.Tx, n *model.Subnet) error {
+func checkOverlap(tx *store.Tx, n *model.Subnet) error {
 	if n.CIDR == "" {
 		return nil
 	}
-	// Make the transaction conflict if another subnet starts assigning addresses on these port
-	// groups. Ranges never change, so the subnets themselves can be read outside it.
+
+	var others []*model.Subnet
 	for _, p := range n.PortGroups.Names {
-		if _, err := store.Subnets.Count(tx, store.Query{Index: "rangeOn", Value: p}); err != nil {
+		found, _, err := store.Subnets.List(tx, store.Query{Index: "rangeOn", Value: p})
+		if err != nil {
 			return err
 		}
+		others = append(others, found...)
 	}
-	others, _, err := store.Subnets.List(s.Store, store.Query{})
-	if err != nil {
-		return err
-	}
+
 	start, end := netip.MustParseAddr(n.RangeStart), netip.MustParseAddr(n.RangeEnd)
 	for _, o := range others {
 		i := slices.IndexFunc(n.PortGroups.Names, func(p string) bool { return slices.Contains(o.PortGroups.Names, p) })

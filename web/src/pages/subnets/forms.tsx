@@ -122,6 +122,15 @@ function AddressFields({ spec, required }: { spec: Partial<Spec>; required?: boo
         required={required}
       />
       <Input label={text.gateway} name="gateway" defaultValue={spec.gateway} />
+      <RangeFields spec={spec} />
+    </>
+  );
+}
+
+/** RangeFields are those of the addresses that can change. */
+function RangeFields({ spec }: { spec: Partial<Pick<Spec, "lowIpStatic" | "highIpStatic" | "dnsServerAddresses">> }) {
+  return (
+    <>
       <Input label={text.first} name="first" defaultValue={spec.lowIpStatic} hint={text.rangeHint} />
       <Input label={text.last} name="last" defaultValue={spec.highIpStatic} />
       <Input
@@ -198,7 +207,7 @@ export function ChangeSubnet({ subnet }: { subnet: Subnet }) {
         />
       )}
       <div class="columns">
-        {!subnet.privateIpCidr && <AddressFields spec={{}} />}
+        {subnet.privateIpCidr ? <RangeFields spec={subnet} /> : <AddressFields spec={{}} />}
         <OptionFields spec={subnet} />
       </div>
     </FormDialog>
