@@ -249,7 +249,7 @@ func rotateEtcdNodes(t *testing.T, b *box) {
 	b.run(t, 20*time.Minute, "task", "monitor", task.ID)
 	b.run(t, 20*time.Minute, "cluster", "key", "drop", name)
 
-	const ask = `etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/etcd/ca.crt --cert %[1]s/admin.crt --key %[1]s/admin.key user list`
+	const ask = `etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/etcd/ca.crt --cert %[1]s/admin.crt --key %[1]s/admin.key member list`
 	onNode(t, b, name, etcd, fmt.Sprintf(ask, "/etc/etcd"))
 	onNode(t, b, name, etcd, "! "+fmt.Sprintf(ask, "/root/copy"))
 	b.kube(t, name, "create", "configmap", "later")
