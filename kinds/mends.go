@@ -10,7 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/plan"
 )
 
-// mends lists the corrections of released folders. docs/develop/mending-a-kind.md says how to add one.
+// mends lists the corrections of released folders. docs/reference/kind-scripts.md says how to add one.
 var mends = []mend{{
 	// Each backup left a replication slot behind, until no further one could be created. A recovery put two histories into
 	// one change log, and a restore lost the last commits. A switchover could hang, fail, or lose a subscriber's slot.

@@ -436,6 +436,10 @@ targets:
       - {name: spark, minutes: 15, check: kinds/spark/, with: {KINDS: kinds/spark, RUN: 'TestKinds\b'}}
       - {name: rabbitmq, minutes: 18, check: examples/rabbitmq/, with: {KINDS: examples/rabbitmq, RUN: 'TestKinds\b'}}
       - {name: zookeeper, minutes: 15, check: examples/zookeeper/, with: {KINDS: examples/zookeeper, RUN: 'TestKinds\b'}}
+      - name: first-pages
+        minutes: 18
+        paths: README.md docs/use/{postgresql,valkey,swarm,nomad,spark}.md test/e2e/firstpages_
+        with: {KINDS: kinds/postgresql kinds/valkey kinds/swarm kinds/nomad kinds/spark, RUN: TestFirstPages}
       - name: certificates
         minutes: 12
         paths: kinds/{postgresql,valkey,swarm}/

@@ -69,6 +69,13 @@ SIGHUP reloads the identity providers and the certificates.`,
 	return c
 }
 
+func connectors() hypervisor.Connectors {
+	return hypervisor.Connectors{
+		"ironic": ironic.Connector{}, "libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{},
+		"ec2": ec2.Connector{}, "openstack": openstack.Connector{}, model.MachineDriver: &machine.Connector{},
+	}
+}
+
 func runServer(cmd *cobra.Command, s *serverSettings) error {
 	// A SIGHUP that arrives during the start waits here, instead of ending the process.
 	hangups := make(chan os.Signal, 1)
@@ -80,10 +87,7 @@ func runServer(cmd *cobra.Command, s *serverSettings) error {
 	o := s.Options
 	o.Page, o.Manual, o.Downloads = web.Files(), manual.New(web.Files()), s.downloadsDir()
 	o.Kinds = kind.NewRegistry(kubernetes.Kind{}, kinds.Swarm())
-	o.Connectors = hypervisor.Connectors{
-		"ironic": ironic.Connector{}, "libvirt": libvirt.Connector{}, "lxd": lxd.Connector{}, "vsphere": &vsphere.Connector{},
-		"ec2": ec2.Connector{}, "openstack": openstack.Connector{}, model.MachineDriver: &machine.Connector{},
-	}
+	o.Connectors = connectors()
 	o.Version, o.Commit = version.Number, version.Commit()
 	o.Supervise = service{cmd.OutOrStdout(), o.Logger, hangups, s}.run
 	o.Ready = func(address, fingerprint string) {

@@ -27,7 +27,7 @@ func TestServerShowsTheManual(t *testing.T) {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	succeed(t, err)
-	for _, want := range []string{">Valkey</h1>", `rel="stylesheet"`} {
+	for _, want := range []string{">Valkey (Redis)</h1>", `rel="stylesheet"`} {
 		if !strings.Contains(string(body), want) {
 			t.Errorf("got %s %.200s, want a page with %s", response.Status, body, want)
 		}

@@ -58,7 +58,7 @@ func (s *serverSettings) flags() *pflag.FlagSet {
 	f.StringVar(&s.readyFile, "ready-file", "", "`FILE` to write the SHA-256 of the CA to once the server is ready")
 	f.DurationVar(&o.CertificateValidity, "certificate-validity", pki.LeafValidity, "`LIFETIME` of cluster certificates; they are renewed after two thirds of it")
 	f.StringVar(&o.SealKey, "seal-key", "", "`FILE` with the key that encrypts the store, the same for all servers of an etcd (default: seal.key in the data directory)")
-	f.StringVar(&o.IdentityProviders, "identity-providers", "", "YAML `FILE` with OpenID Connect and LDAP providers; see /manual/operate/identity-providers on the server")
+	f.StringVar(&o.IdentityProviders, "identity-providers", "", "YAML `FILE` with OpenID Connect and LDAP providers; see /manual/operate/sign-in#single-sign-on on the server")
 	f.Var((*auditLog)(&o.AuditLog), "audit-log", "`DESTINATION` of audit entries as JSON lines: a file to append to, or syslog[:SOCKET]")
 	f.Uint32Var(&o.BackupLimitGB, "backup-limit", backups.DefaultLimit>>30, "total size of each project's cluster backups on the servers in `GB`")
 	f.Uint32Var(&o.ContainerImageLimitGB, "container-image-limit", imagecache.DefaultLimit>>30, "total size of each project's container images on this server in `GB`")

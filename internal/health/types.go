@@ -52,12 +52,12 @@ var Types = []Type{
 		Meaning: "Some nodes cannot resolve names through the cluster's DNS, or CoreDNS is missing (`LookupFails`).",
 	},
 	{
-		Name: "PodNetworkReady", Of: "Kubernetes cluster with [its own network plugin](../use/kubernetes-network.md)",
+		Name: "PodNetworkReady", Of: "Kubernetes cluster with [its own network plugin](../use/kubernetes-settings.md#another-network-plugin)",
 		Meaning: "No node has the plugin (`NoPlugin`), or some do not (`NodesWithoutPlugin`). `NodesReady` then has the same reason.",
 	},
 	{
 		Name: "SystemReady", Of: "cluster",
-		Meaning: "[Something that Pleiad needs](essentials.md) is missing (`ObjectsMissing`) or cannot be put back (`ApplyFailed`), or flannel or kube-proxy has stopped on a node (`NotRunning`).",
+		Meaning: "[Something that Pleiad needs](../use/nodes.md#essentials) is missing (`ObjectsMissing`) or cannot be put back (`ApplyFailed`), or flannel or kube-proxy has stopped on a node (`NotRunning`).",
 	},
 	{
 		Name: "EtcdSpace", Of: "Kubernetes cluster",
@@ -106,7 +106,7 @@ var Types = []Type{
 	{
 		Name: "UpToDate", Of: "cluster", IsNote: true,
 		Meaning: "Nodes are from [an earlier release](../operate/upgrade.md#nodes-of-an-earlier-release) (`OlderNodes`), a change of version was canceled (`UpgradeCanceled`), " +
-			"or a [major upgrade](../use/major-upgrades.md) has ended before its conversion (`NotConverted`).",
+			"or a [major upgrade](../use/postgresql-admin.md#major-upgrades) has ended before its conversion (`NotConverted`).",
 		Action: "run 'pleiad cluster change-version CLUSTER' with a current image when it suits you",
 	},
 	{
@@ -163,7 +163,7 @@ var Types = []Type{
 	},
 	{
 		Name: model.ConditionRestoreTested, Of: "cluster",
-		Meaning: "The last [restore test](../use/restore-tests.md) has failed. Unknown (`NotTested`) is only a note: the test could not run, and the message says why.",
+		Meaning: "The last [restore test](../use/backups.md#restore-tests) has failed. Unknown (`NotTested`) is only a note: the test could not run, and the message says why.",
 		Action:  "remove the cause, and run 'pleiad cluster backup test CLUSTER'",
 	},
 	{
@@ -225,7 +225,7 @@ var Types = []Type{
 	},
 	{
 		Name: "SourcesRestricted", Of: "VM",
-		Meaning: "Its host does not enforce the present [allowed sources](../use/firewall.md#vms) yet. Pleiad keeps trying.",
+		Meaning: "Its host does not enforce the present [allowed sources](../use/access.md#vms) yet. Pleiad keeps trying.",
 	},
 	{
 		Name: "Created", Of: "VM",

@@ -299,6 +299,8 @@ type Description struct {
 	// ImageFormats are the payload formats that hosts accept, such as "lxd-squashfs".
 	// Nil means any format.
 	ImageFormats []string
+	// Unsupported is what no host of this hypervisor can do. The facts of a host can name more.
+	Unsupported []model.Capability
 	// OneTimePassword means that Target.Password is only needed until the host trusts
 	// our certificate, so that it must not be stored afterwards.
 	OneTimePassword bool

@@ -17,7 +17,7 @@ func TestRecipes(t *testing.T) {
 			t.Errorf("got no recipe for %s, want one", product)
 		}
 	}
-	recipes["reference"] = idptest.Recipes(t, "../../docs/operate/identity-providers.md")["# Identity providers"]
+	recipes["reference"] = idptest.Recipes(t, "../../docs/operate/sign-in.md")["Single sign-on"]
 	ca := must(pki.NewAuthority("corp", time.Hour, time.Now(), rand.Reader))(t)
 	for product, blocks := range recipes {
 		text := blocks[len(blocks)-1] // the others configure the product itself

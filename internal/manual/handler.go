@@ -76,6 +76,10 @@ func (h *Handler) Serve(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 	address := strings.TrimSuffix(r.URL.Path, ".md")
+	if target, ok := moved[strings.TrimPrefix(address, home+"/")]; ok {
+		http.Redirect(w, r, home+"/"+target, http.StatusFound)
+		return nil
+	}
 	v, status := s.viewAt(address, r.URL.Query().Get("q"))
 	v.Address, v.Chapters = address, s.chapters
 	var body bytes.Buffer

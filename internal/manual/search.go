@@ -2,9 +2,9 @@ package manual
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
-	"unicode"
 )
 
 const (
@@ -15,8 +15,33 @@ const (
 	typicalWords = 150
 )
 
-// fillers are the words of a question that say nothing about its topic.
-var fillers = strings.Fields("a an and are can do does for how i in is it my of on the to what when where why with")
+// What a term adds to the score of a section, in addition to at most 1 for its text.
+const inTitleScore, inPageTitleScore, inIntroductionScore = 1.5, 1, 0.5
+
+// lesserPages have most words of the guides too, but seldom answer a question. The first prefix that matches counts.
+var lesserPages = []struct {
+	prefix string
+	weight float64
+}{
+	{"/changelog", 0.3},
+	{"/operate/upgrade-earlier", 0.4},
+	{"/reference/photon", 0.4},
+	{"/reference/commands-", 0.35},
+	{"/reference/", 0.6},
+	{"/develop/adding-a-kind", 1},
+	{"/develop/", 0.5},
+	{"/architecture", 0.5},
+	{"/contributing", 0.5},
+}
+
+func weightOf(address string) float64 {
+	for _, p := range lesserPages {
+		if strings.HasPrefix(strings.ToLower(address), home+p.prefix) {
+			return p.weight
+		}
+	}
+	return 1
+}
 
 // index has an entry for each section. The manual is small enough to read all of them for each search.
 type index []entry
@@ -24,6 +49,7 @@ type index []entry
 type entry struct {
 	section
 	page                         string
+	weight                       float64
 	inPageTitle, inTitle, inText words
 }
 
@@ -38,49 +64,13 @@ type fragment struct {
 	Matches bool
 }
 
-// words is a text in lower case without punctuation, with a space before each word. So a
-// search for " disk" finds "Disks" and "--data-disk", but not "ramdisk".
-type words string
-
-func wordsOf(text string) words {
-	separates := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
-	return words(" " + strings.Join(strings.FieldsFunc(strings.ToLower(text), separates), " "))
-}
-
-func (w words) count(term words) float64 { return float64(strings.Count(string(w), string(term))) }
-
-func (w words) has(term words) bool { return strings.Contains(string(w), string(term)) }
-
-// termsOf returns what to look for. The parts of a name such as --data-dir stay one term.
-func termsOf(query string) (terms []words) {
-	for field := range strings.FieldsSeq(query) {
-		term := strings.TrimSpace(string(wordsOf(field)))
-		if term != "" && !slices.Contains(fillers, term) {
-			terms = append(terms, words(" "+stem(term)))
-		}
-	}
-	slices.Sort(terms)
-	return slices.Compact(terms)
-}
-
-// stem removes a common English ending, so that "upgrading" also finds "upgrade".
-func stem(word string) string {
-	const shortest = 4
-	for _, ending := range []string{"ing", "ies", "ed", "es", "e", "s"} {
-		if rest, ok := strings.CutSuffix(word, ending); ok && len(rest) >= shortest {
-			return rest
-		}
-	}
-	return word
-}
-
-func (x *index) add(d document) {
+func (x *index) add(d document, weight float64) {
 	for _, s := range d.Sections {
-		*x = append(*x, entry{s, d.Title, wordsOf(d.Title), wordsOf(s.Title), wordsOf(s.text)})
+		*x = append(*x, entry{s, d.Title, weight, wordsOf(d.Title), wordsOf(s.Title), wordsOf(s.text)})
 	}
 }
 
-// findings are the sections that have the most terms of a search. A pasted error message has
+// findings are the sections that fit a search best. A pasted error message has
 // names that no section has, so terms can be missing.
 type findings struct {
 	best         []result
@@ -90,24 +80,23 @@ type findings struct {
 
 type match struct {
 	entry
-	terms []words
+	terms []term
 	score float64
 }
 
-func (x index) search(terms []words) findings {
-	var matches []match
-	most := 1
-	for _, e := range x {
-		switch m := e.match(terms); {
-		case len(m.terms) > most:
-			matches, most = []match{m}, len(m.terms)
-		case len(m.terms) == most:
-			matches = append(matches, m)
-		}
+func (x index) search(terms []term) findings {
+	matches := slices.DeleteFunc(x.match(terms), func(m match) bool { return len(m.terms) == 0 })
+	if len(matches) == 0 {
+		return findings{missingTerms: len(terms)}
 	}
-	slices.SortFunc(matches, func(a, b match) int {
-		return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.Address, b.Address))
-	})
+
+	// A section that lacks a word can be the right one, but only if it is about the others.
+	most := len(slices.MaxFunc(matches, func(a, b match) int { return cmp.Compare(len(a.terms), len(b.terms)) }).terms)
+	slices.SortFunc(matches, byScore)
+	enough := matches[0].score / 4
+	matches = slices.DeleteFunc(matches, func(m match) bool { return len(m.terms) < most && m.score < enough })
+	spreadOverPages(matches)
+
 	found := findings{total: len(matches), missingTerms: len(terms) - most}
 	for _, m := range matches[:min(len(matches), maxResults)] {
 		found.best = append(found.best, result{m.link, m.page, excerpt(m.text, m.terms)})
@@ -115,23 +104,92 @@ func (x index) search(terms []words) findings {
 	return found
 }
 
-// match scores a section. A term adds up to 1 for the text, and 1 for each title that has it.
-func (e entry) match(terms []words) match {
-	m := match{entry: e}
-	length := max(1, e.inText.count(" ")/typicalWords)
-	for _, term := range terms {
-		n := e.inText.count(term)
-		if score := n/(n+length) + min(1, e.inTitle.count(term)) + min(1, e.inPageTitle.count(term)); score > 0 {
-			m.terms, m.score = append(m.terms, term), m.score+score
+// match scores every section. Two terms that stand together as in the search count for more.
+func (x index) match(terms []term) []match {
+	const synonymWeight = 0.8
+
+	matches := make([]match, len(x))
+	for i, e := range x {
+		matches[i].entry = e
+	}
+
+	for place, t := range terms {
+		scores := x.scores(t.typed)
+		for _, synonym := range t.synonyms {
+			for i, score := range x.scores(synonym) {
+				scores[i] = max(scores[i], synonymWeight*score)
+			}
+		}
+
+		if place > 0 {
+			for i, score := range x.scores(terms[place-1].typed + t.typed) {
+				scores[i] += score
+			}
+		}
+
+		for i, score := range scores {
+			if score > 0 {
+				matches[i].terms = append(matches[i].terms, t)
+				matches[i].score += score
+			}
 		}
 	}
-	return m
+
+	for i, m := range matches {
+		matches[i].score *= m.weight * float64(len(m.terms))
+	}
+	return matches
+}
+
+// scores returns the score of each section for a phrase. A rare one counts for more.
+func (x index) scores(phrase words) []float64 {
+	scores, sections := make([]float64, len(x)), 0
+	for i, e := range x {
+		if scores[i] = e.score(phrase); scores[i] > 0 {
+			sections++
+		}
+	}
+
+	rarity := math.Log(2 + float64(len(x))/float64(1+sections))
+	for i := range scores {
+		scores[i] *= rarity
+	}
+	return scores
+}
+
+func (e entry) score(phrase words) float64 {
+	n := e.inText.count(phrase)
+	score := n / (n + max(1, e.inText.length()/typicalWords))
+	if e.inTitle.has(phrase) {
+		score += inTitleScore
+	}
+	if e.inPageTitle.has(phrase) {
+		score += inPageTitleScore
+	}
+	if n > 0 && e.Level == 1 {
+		score += inIntroductionScore
+	}
+	return score
+}
+
+func byScore(a, b match) int { return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.Address, b.Address)) }
+
+// spreadOverPages lowers each further section of a page in sorted matches, so that the first results show several pages.
+func spreadOverPages(matches []match) {
+	const furtherSection = 0.35
+
+	earlier := map[string]float64{}
+	for i, m := range matches {
+		matches[i].score *= math.Pow(furtherSection, earlier[m.page])
+		earlier[m.page]++
+	}
+	slices.SortFunc(matches, byScore)
 }
 
 // excerpt returns the first passage of a text that has as many of the terms as possible.
-func excerpt(text string, terms []words) (fragments []fragment) {
+func excerpt(text string, terms []term) (fragments []fragment) {
 	fields := strings.Fields(text)
-	matches := func(field string) bool { return slices.ContainsFunc(terms, wordsOf(field).has) }
+	matches := func(field string) bool { return slices.ContainsFunc(terms, wordsOf(field).isPartOf) }
 	passage := func(start int) []string { return fields[start:min(len(fields), start+excerptWords)] }
 	best, fewestMissing := 0, len(terms)
 	for i := 0; i < len(fields) && fewestMissing > 0; i++ {
@@ -139,7 +197,7 @@ func excerpt(text string, terms []words) (fragments []fragment) {
 			continue
 		}
 		start := max(0, i-leadWords)
-		missing := slices.DeleteFunc(slices.Clone(terms), wordsOf(strings.Join(passage(start), " ")).has)
+		missing := slices.DeleteFunc(slices.Clone(terms), wordsOf(strings.Join(passage(start), " ")).hasTerm)
 		if len(missing) < fewestMissing {
 			best, fewestMissing = start, len(missing)
 		}

@@ -13,6 +13,24 @@ const (
 	clustersPage = home + "/use/clusters"
 )
 
+// moved leads from the pages of releases to where their topics are. Bookmarks and older programs have these addresses.
+var moved = map[string]string{
+	"develop/conformance":        "develop/slow-tests#kubernetes-conformance",
+	"hosts/debian":               "hosts/node-defaults#debian-in-the-nodes",
+	"operate/backup-storage":     "operate/backup-and-restore#backups-in-s3-compatible-storage",
+	"operate/dns-and-time":       "operate/proxy#dns-and-time",
+	"operate/identity-providers": "operate/sign-in#single-sign-on",
+	"operate/passwords":          "operate/proxy#passwords",
+	"operate/sizing":             "operate/server#sizing",
+	"reference/build-times":      "develop/slow-tests#build-and-test-times",
+	"reference/essentials":       "use/nodes#essentials",
+	"reference/kind-backups":     "reference/kind-data#backups-of-a-kind",
+	"security/web":               "security/threat-model#security-of-the-web-page",
+	"use/fleet-upgrades":         "use/upgrades#upgrading-many-clusters",
+	"use/kubernetes-network":     "use/kubernetes-settings#a-name-or-a-load-balancer-for-the-api",
+	"use/safe-changes":           "use/api#safe-changes-from-programs",
+}
+
 // site is the rendered manual. The keys of its maps are addresses.
 type site struct {
 	documents   map[string]document
@@ -36,7 +54,7 @@ func newSite(files map[string][]byte) (*site, error) {
 		if file == contentsFile {
 			s.chapters = d.Sections[1:]
 		} else {
-			s.index.add(d)
+			s.index.add(d, weightOf(address(file)))
 		}
 	}
 	return s, nil

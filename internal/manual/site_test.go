@@ -3,6 +3,7 @@ package manual
 import (
 	"io/fs"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -78,22 +79,41 @@ func TestEveryTypeLeadsToItsPage(t *testing.T) {
 	}
 }
 
+// testdata/searches.txt has searches in the terms of the field, each with the pages that answer it. It is model-labelled.
 func TestSearchFindsWhatPeopleAsk(t *testing.T) {
-	for query, want := range map[string]string{
-		"postgres disk full":           "/manual/use/postgresql",
-		"How do I upgrade my cluster?": "/manual/use/upgrades",
-		"rotate keys":                  "/manual/operate/keys",
-		"StorageFull":                  "/manual/operate/server",
-		"ports":                        "/manual/start/install",
-	} {
+	text, err := os.ReadFile("testdata/searches.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for line := range strings.Lines(string(text)) {
+		query, want, _ := strings.Cut(strings.TrimSpace(line), " => ")
 		results := shippedSite(t).index.search(termsOf(query)).best
+
 		var first []string
 		for _, r := range results[:min(3, len(results))] {
-			page, _, _ := strings.Cut(r.Address, "#")
+			page, _, _ := strings.Cut(strings.TrimPrefix(r.Address, home+"/"), "#")
 			first = append(first, page)
 		}
-		if !slices.Contains(first, want) {
-			t.Errorf("%q: got %q first, want %s among them", query, first, want)
+		if !slices.ContainsFunc(strings.Fields(want), func(page string) bool { return slices.Contains(first, page) }) {
+			t.Errorf("%q: got %q first, want one of %s among them", query, first, want)
+		}
+	}
+}
+
+func TestShortTermsAreWholeWords(t *testing.T) {
+	for text, want := range map[string]bool{"the WAL.": true, "two WALs": true, "a wall": false} {
+		if got := wordsOf(text).hasTerm(termsOf("wal")[0]); got != want {
+			t.Errorf("%q: got %t, want %t", text, got, want)
+		}
+	}
+}
+
+func TestPagesOfReleasesLeadToTheirTopics(t *testing.T) {
+	for old := range moved {
+		page, anchor, _ := strings.Cut(get(t, shipped, home+"/"+old).Header().Get("Location"), "#")
+		if !strings.Contains(string(shippedSite(t).documents[page].Body), `id="`+anchor+`"`) {
+			t.Errorf("%s: got to %s#%s, want a heading of the manual", old, page, anchor)
 		}
 	}
 }

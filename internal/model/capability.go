@@ -25,7 +25,7 @@ const (
 
 // capabilityWords has the name of each capability in messages, and what users can do without it.
 var capabilityWords = map[Capability]struct{ name, instead string }{
-	CapabilityAllowedSources:    {"allowed sources for VMs", "set up a firewall inside the VM; see /manual/use/firewall on the server"},
+	CapabilityAllowedSources:    {"allowed sources for VMs", "set up a firewall inside the VM; see /manual/use/access#firewalls on the server"},
 	CapabilityConsoles:          {"consoles", "log in to the VM, or use 'pleiad node logs NODE' for a node"},
 	CapabilityDisks:             {"disks apart from the root disk", "choose the zone or the subnet of other hosts, or keep the data on the root disk"},
 	CapabilityDiskMoves:         {"moving disks between hosts", "attach the disk to a VM on the disk's own host"},

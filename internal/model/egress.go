@@ -203,7 +203,7 @@ func checkURL(field, s string) error {
 	switch {
 	case strings.Contains(s, "@"):
 		return Errorf(CodeInvalidEntity, "%s must not contain a user and a password: everyone who can see the settings could read them", field).
-			WithAction("remove them, and set the password for USER@HOST apart from the URL; see /manual/operate/passwords on the server")
+			WithAction("remove them, and set the password for USER@HOST apart from the URL; see /manual/operate/proxy#passwords on the server")
 	case input.Length(s) > maxURL:
 		return Errorf(CodeInvalidEntity, "%s has %d characters, at most %d are allowed", field, input.Length(s), maxURL)
 	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || !hostPattern.MatchString(u.Host):

@@ -112,7 +112,7 @@ func invalidEntry(field, text string, cause error) error {
 	if text = strings.TrimSpace(text); !noProxyPattern.MatchString(text) {
 		text = "each entry"
 	}
-	return Errorf(CodeInvalidEntity, "%s: %s %v", field, Clip(text), cause).WithAction("correct it; see /manual/operate/dns-and-time on the server")
+	return Errorf(CodeInvalidEntity, "%s: %s %v", field, Clip(text), cause).WithAction("correct it; see /manual/operate/proxy#dns-and-time on the server")
 }
 
 func readZone(text string) (string, error) {

@@ -30,7 +30,7 @@ const (
 	backupTimeout = 24 * time.Hour
 )
 
-// Tool is the command with which a kind's scripts use BackupSocket. docs/reference/kind-backups.md explains it.
+// Tool is the command with which a kind's scripts use BackupSocket. docs/reference/kind-data.md explains it.
 type Tool struct {
 	Socket   string
 	Out, Err io.Writer

@@ -1,4 +1,4 @@
-# The parameters of PostgreSQL that users can set. docs/use/parameters.md says which are left out, and why.
+# The parameters of PostgreSQL that users can set. docs/use/changes.md says which are left out, and why.
 parameters:
   # Connections and sessions
   - {name: authentication_timeout, type: integer, unit: s, minimum: 5, maximum: 600, default: 60}

@@ -1,5 +1,5 @@
 version: v17.0.0
-versionFrom: postgresql-* # operators can add a later major version; see docs/use/major-upgrades.md
+versionFrom: postgresql-* # operators can add a later major version; see docs/use/postgresql-admin.md
 suite: trixie
 packages:
   [postgresql-17, postgresql-17-pgvector, postgresql-17-postgis-3, locales, patroni, python3-etcd, etcd-server, etcd-client, pgbouncer, haproxy,

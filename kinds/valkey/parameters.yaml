@@ -1,4 +1,4 @@
-# The parameters of Valkey that users can set. docs/use/parameters.md says which are left out, and why.
+# The parameters of Valkey that users can set. docs/use/changes.md says which are left out, and why.
 parameters:
   # Memory
   - {name: maxmemory, type: integer, unit: B, minimum: 1048576, maximum: 1125899906842624, setting: maxMemory}

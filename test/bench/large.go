@@ -16,7 +16,7 @@ import (
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 
-// largeMemory is the memory limit that docs/operate/sizing.md advises for a server with 3 GB.
+// largeMemory is the memory limit that docs/operate/server.md advises for a server with 3 GB.
 const largeMemory = "2600MiB"
 
 // large measures one server with many clusters: their creation, their idle cost, and a restart.

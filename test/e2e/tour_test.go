@@ -119,8 +119,13 @@ type tourShell struct {
 }
 
 // newTourShell starts a shell in a directory that has the files that the tour uses of a clone.
-func newTourShell(t *testing.T, b *box, timeout time.Duration) *tourShell {
+// A command takes the place of the plain bash.
+func newTourShell(t *testing.T, b *box, timeout time.Duration, command ...string) *tourShell {
 	t.Helper()
+	if command == nil {
+		command = []string{"bash", "--norc", "-o", "pipefail"}
+	}
+
 	sh := &tourShell{dir: t.TempDir()}
 	sh.link(t, must(filepath.Abs("../../examples")), "examples")
 	sh.link(t, b.pleiad, "bin/pleiad")
@@ -128,7 +133,7 @@ func newTourShell(t *testing.T, b *box, timeout time.Duration) *tourShell {
 		sh.link(t, b.swarmImage, "dist/"+filepath.Base(b.swarmImage))
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
-	cmd := exec.CommandContext(ctx, "bash", "--norc", "-o", "pipefail")
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir = sh.dir
 	cmd.Env = append(os.Environ(), "HOME="+sh.dir, "NO_PROXY=*", "no_proxy=*", "TOUR_DEVBOX="+b.dir,
 		"PATH="+filepath.Join(sh.dir, "bin")+":"+os.Getenv("PATH"))
@@ -139,7 +144,7 @@ func newTourShell(t *testing.T, b *box, timeout time.Duration) *tourShell {
 	t.Cleanup(cancel)
 	check(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test's context has killed it
-	sh.follow(t, tourStep{command: `eval "$(bin/pleiad devbox env --dir "$TOUR_DEVBOX")"`})
+	sh.follow(t, tourStep{command: `eval "$(pleiad devbox env --dir "$TOUR_DEVBOX")"`})
 	return sh
 }
 
@@ -161,7 +166,7 @@ func (sh *tourShell) follow(t *testing.T, step tourStep) {
 		t.Fatalf("%s: got exit status %s, want failure=%t; output:\n%s", step.command, status, step.fails(), output)
 	}
 	if line, missing := step.missingLine(output); missing {
-		t.Errorf("%s: got\n%s\nwant the line %q, which %s shows", step.command, output, line, tourPage)
+		t.Errorf("%s: got\n%s\nwant the line %q, which the page shows", step.command, output, line)
 	}
 }
 

@@ -84,8 +84,10 @@ func CheckTable(t *testing.T, path, table string) {
 		t.Fatalf("%s has no table with the header %s", path, header)
 	}
 
-	_, after, _ := strings.Cut(rest, "\n\n")
-	checkPage(t, path, before+table+"\n"+after)
+	if _, after, isFollowed := strings.Cut(rest, "\n\n"); isFollowed {
+		table += "\n" + after
+	}
+	checkPage(t, path, before+table)
 }
 
 func checkPage(t *testing.T, path, want string) {

@@ -17,7 +17,7 @@ var _ hypervisor.Inspector = Connector{}
 // Describe implements hypervisor.Connector.
 func (Connector) Describe() hypervisor.Description {
 	return hypervisor.Description{
-		ImageFormats: []string{imageFormat}, Settings: allSettings, NetworksSetting: subnetSetting.Key,
+		ImageFormats: []string{imageFormat}, Unsupported: unsupported, Settings: allSettings, NetworksSetting: subnetSetting.Key,
 		Recognizes: func(t hypervisor.Target) bool { return amazon.MatchString(strings.ToLower(t.Address)) },
 	}
 }

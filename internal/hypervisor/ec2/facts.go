@@ -12,6 +12,11 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+var unsupported = []model.Capability{
+	model.CapabilityDiskMoves, model.CapabilityImagesOfVMs, model.CapabilityResize, model.CapabilitySeveralNetworks,
+	model.CapabilityStandaloneVMs, model.CapabilitySuspend, model.CapabilityVMMoves,
+}
+
 // datastore is the name of EBS among the host's facts.
 const datastore = "ebs"
 
@@ -86,11 +91,8 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	f := model.HostFacts{
 		Hypervisor: "Amazon EC2, " + d.zone, Architecture: "x86_64", Isolation: model.IsolationVM, Identity: "ec2:" + d.place(),
 		CapacityIsQuota: true, AssignsAddresses: true, RoutesFloating: true,
-		Unsupported: []model.Capability{
-			model.CapabilityDiskMoves, model.CapabilityImagesOfVMs, model.CapabilityResize,
-			model.CapabilitySeveralNetworks, model.CapabilityStandaloneVMs, model.CapabilitySuspend,
-		},
-		Notes: []string{"nodes hold no addresses of load balancers"},
+		Unsupported: slices.Clone(unsupported),
+		Notes:       []string{"nodes hold no addresses of load balancers"},
 	}
 	err := d.call(ctx, "report its resources", queryTimeout, func(ctx context.Context) error {
 		subnets, err := d.network.usableSubnets(ctx)

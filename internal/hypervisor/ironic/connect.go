@@ -34,7 +34,9 @@ var _ hypervisor.Inspector = Connector{}
 
 // Describe implements hypervisor.Connector.
 func (Connector) Describe() hypervisor.Description {
-	return hypervisor.Description{ImageFormats: []string{imageFormat}, Settings: []model.HostSetting{classSetting, imageURLSetting}}
+	return hypervisor.Description{
+		ImageFormats: []string{imageFormat}, Unsupported: unsupported, Settings: []model.HostSetting{classSetting, imageURLSetting},
+	}
 }
 
 // Driver is a session with the machines of one resource class.

@@ -8,6 +8,11 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+var unsupported = []model.Capability{
+	model.CapabilityConsoles, model.CapabilityDisks, model.CapabilityDiskMoves, model.CapabilityImagesOfVMs,
+	model.CapabilityResize, model.CapabilityStandaloneVMs, model.CapabilitySuspend, model.CapabilityVMMoves,
+}
+
 // Facts implements hypervisor.Driver.
 func (d *Driver) Facts(ctx context.Context) (facts model.HostFacts, err error) {
 	err = d.call(ctx, "report its machines", queryTimeout, func(ctx context.Context) error {
@@ -23,10 +28,7 @@ func (d *Driver) Facts(ctx context.Context) (facts model.HostFacts, err error) {
 func factsOf(all []machine) model.HostFacts {
 	f := model.HostFacts{
 		Architecture: architecture, Isolation: model.IsolationVM, AssignsMACs: true, BootsSlowly: true, Networks: commonNetworks(all),
-		Unsupported: []model.Capability{
-			model.CapabilityConsoles, model.CapabilityDisks, model.CapabilityImagesOfVMs, model.CapabilityResize,
-			model.CapabilityStandaloneVMs, model.CapabilitySuspend,
-		},
+		Unsupported: slices.Clone(unsupported),
 	}
 	cleaning := 0
 	for _, m := range all {

@@ -40,6 +40,7 @@ var _ interface {
 func (*Connector) Describe() hypervisor.Description {
 	return hypervisor.Description{
 		ImageFormats: []string{imageFormat},
+		Unsupported:  unsupported,
 		Settings:     []model.HostSetting{{Key: settingFloating, Help: "false if the network does not let the machine take further addresses, as with most rented servers"}},
 	}
 }

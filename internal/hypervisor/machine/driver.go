@@ -18,6 +18,11 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+var unsupported = []model.Capability{
+	model.CapabilityConsoles, model.CapabilityImagesOfVMs, model.CapabilityResize, model.CapabilityStandaloneVMs,
+	model.CapabilitySuspend, model.CapabilityVMMoves,
+}
+
 const (
 	queryTimeout  = 30 * time.Second
 	changeTimeout = 10 * time.Minute
@@ -111,11 +116,9 @@ func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	f := model.HostFacts{
 		Hypervisor: strings.TrimSpace("pleiad-machine " + m.Version), Architecture: m.Architecture, Kernel: m.Kernel, Capacity: m.Resources,
 		Identity: d.identity, MachineIDs: s.MachineIDs, AssignsAddresses: true, TenantIsRoot: true,
-		Sizes:      []model.MachineSize{{Name: link.SizeName, Resources: m.Resources, Devices: m.Devices, Count: 1}},
-		Datastores: []model.HostDatastore{{Name: link.Datastore, Type: "directory", Capacity: m.Resources.Disk, Free: min(max(s.FreeDisk, 0), m.Resources.Disk)}},
-		Unsupported: []model.Capability{
-			model.CapabilityConsoles, model.CapabilityImagesOfVMs, model.CapabilityStandaloneVMs, model.CapabilitySuspend,
-		},
+		Sizes:       []model.MachineSize{{Name: link.SizeName, Resources: m.Resources, Devices: m.Devices, Count: 1}},
+		Datastores:  []model.HostDatastore{{Name: link.Datastore, Type: "directory", Capacity: m.Resources.Disk, Free: min(max(s.FreeDisk, 0), m.Resources.Disk)}},
+		Unsupported: slices.Clone(unsupported),
 	}
 	if !d.floating {
 		f.Unsupported = append(f.Unsupported, model.CapabilityFloatingAddresses)

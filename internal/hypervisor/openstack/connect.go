@@ -23,7 +23,9 @@ var _ hypervisor.Inspector = Connector{}
 
 // Describe implements hypervisor.Connector.
 func (Connector) Describe() hypervisor.Description {
-	return hypervisor.Description{ImageFormats: []string{imageFormat}, Settings: allSettings, NetworksSetting: networksSetting.Key}
+	return hypervisor.Description{
+		ImageFormats: []string{imageFormat}, Unsupported: unsupported, Settings: allSettings, NetworksSetting: networksSetting.Key,
+	}
 }
 
 // Connect implements hypervisor.Connector. The fingerprint is empty if a trusted CA has issued the

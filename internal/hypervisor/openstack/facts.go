@@ -13,6 +13,11 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
+var unsupported = []model.Capability{
+	model.CapabilityDiskMoves, model.CapabilityImagesOfVMs, model.CapabilityResize, model.CapabilityStandaloneVMs,
+	model.CapabilitySuspend, model.CapabilityVMMoves,
+}
+
 const (
 	// hypervisors stands for a number that a project cannot know. Nova refuses what it cannot keep apart.
 	hypervisors = 100
@@ -93,9 +98,7 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 	f := model.HostFacts{
 		Hypervisor: "OpenStack, project " + d.project.Name, Architecture: "x86_64", Isolation: model.IsolationVM, Machines: hypervisors,
 		Identity: strings.Join([]string{"openstack", d.project.ID, region, d.settings.zone}, ":"), CapacityIsQuota: true, AssignsAddresses: true,
-		Unsupported: []model.Capability{
-			model.CapabilityDiskMoves, model.CapabilityImagesOfVMs, model.CapabilityResize, model.CapabilityStandaloneVMs, model.CapabilitySuspend,
-		},
+		Unsupported: slices.Clone(unsupported),
 	}
 	err := d.call(ctx, "report its resources", queryTimeout, func(ctx context.Context) error {
 		if err := d.addOffers(ctx, &f); err != nil {

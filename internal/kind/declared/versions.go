@@ -67,7 +67,7 @@ func validateVersion(k *Kind, c *model.Cluster, from, to *model.NodeImage) error
 	if now.isLaterSeries(c.Version, to) {
 		return model.Errorf(model.CodeInvalidImageState, "cluster %s has version %s, and the image of %s has no %s to convert its data",
 			c.Name, c.Version, to.Version, now.missingPrograms(c.Version, to)).
-			WithAction("ask an operator for an image with both versions; see /manual/use/major-upgrades on the server")
+			WithAction("ask an operator for an image with both versions; see /manual/use/postgresql-admin#major-upgrades on the server")
 	}
 	return model.Errorf(model.CodeInvalidEntity, "cluster %s cannot be changed from version %s to %s, which may not support the stored data",
 		c.Name, version, to.Version).WithAction("choose an image of %s, or create a new cluster and move the data there", series)

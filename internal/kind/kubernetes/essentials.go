@@ -11,7 +11,7 @@ import (
 )
 
 // The essentials of Kubernetes are the objects of kubeadm and of the API server that Pleiad relies on.
-// docs/reference/essentials.md lists them. A leader has no observation to spare, so it looks for them in
+// docs/use/nodes.md lists them. A leader has no observation to spare, so it looks for them in
 // that of Pleiad's own objects.
 
 var (

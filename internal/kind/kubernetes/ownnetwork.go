@@ -94,7 +94,7 @@ func (p podNetwork) report(d *kind.Decision) {
 	switch {
 	case !p.installed:
 		cond.Reason, cond.Message = reasonNoPlugin, "the cluster has no network plugin, so only pods on the nodes' own network start"
-		cond.Action = "install one, such as Cilium or Calico; see /manual/use/kubernetes-network on the server"
+		cond.Action = "install one, such as Cilium or Calico; see /manual/use/kubernetes-settings#another-network-plugin on the server"
 	case len(p.unplugged) > 0:
 		cond.Reason, cond.Message = reasonSomeNodes, fmt.Sprintf("the network plugin is not ready on %s, such as %s", model.Count(len(p.unplugged), "node"), model.Clip(p.unplugged[0]))
 		cond.Action = "see the plugin's pods with 'kubectl get pods --all-namespaces --output wide'"

@@ -64,7 +64,7 @@ var refusal = regexp.MustCompile(`(?i)forbidden|unauthorized|must be logged in|(
 // adviceAfter says what to do about the error of a check.
 func adviceAfter(failure string) string {
 	if refusal.MatchString(failure) {
-		return "the cluster refuses Pleiad's credentials; if this lasts, undo the last change to its roles or tokens, and see /manual/reference/essentials on the server"
+		return "the cluster refuses Pleiad's credentials; if this lasts, undo the last change to its roles or tokens, and see /manual/use/nodes#essentials on the server"
 	}
 	return "the node reports, but its check fails inside the cluster; if this lasts, remove the cause that the message names"
 }

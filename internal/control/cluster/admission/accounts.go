@@ -20,7 +20,7 @@ func CheckAccounts(r store.Reader, k model.ClusterKind, cl *model.Cluster, accou
 		return nil
 	}
 	return model.Errorf(model.CodeUnsupported, "passwords: %s is not the cluster's proxy, and its nodes of type %s cannot sign in at a registry", unused[0].Host, k.Type).
-		WithAction("for a proxy, give the host and port of its URL; for a registry, see /manual/operate/passwords on the server")
+		WithAction("for a proxy, give the host and port of its URL; for a registry, see /manual/operate/proxy#passwords on the server")
 }
 
 // PasswordWarnings says that nothing has tried the passwords of a new cluster. Only its nodes may connect to

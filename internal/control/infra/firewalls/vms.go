@@ -67,7 +67,7 @@ func checkEnforceable(r store.Reader, v *model.VM, text string) error {
 			WithAction("run 'pleiad cluster update CLUSTER --allowed-sources LIST'")
 	case v.IsNode():
 		return model.Errorf(model.CodeInvalidOperation, "VM %s belongs to a container or a warm pool, and Pleiad replaces it at any time", v.Name).
-			WithAction("keep it in a subnet of the project; see /manual/use/firewall on the server")
+			WithAction("keep it in a subnet of the project; see /manual/use/access#firewalls on the server")
 	case v.Deleting:
 		return model.Errorf(model.CodeStateError, "VM %s is being deleted", v.Name)
 	case text == "":
