@@ -19,7 +19,7 @@ GOFLAGS += $(GENERATED:%='-gcflags=%=-dwarf=false -l')
 # One release of Go builds everything, whichever one the machine has.
 export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 
-LDFLAGS := -s -w -X github.com/pleiad/pleiad/internal/version.revision=$(shell hack/revision)
+LDFLAGS := -s -w -X github.com/pleiad/pleiad/internal/base/version.revision=$(shell hack/revision)
 
 # The servers that tests start must not read the settings of an installed one.
 export PLEIAD_SERVER_CONFIG := /dev/null
@@ -221,12 +221,10 @@ TEST := GOGC=400 go test -vet=off $(SELECT) $(if $(PART),-v)
 RACE := CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race
 
 # These packages are tested against LXD, libvirt, etcd clusters, loop devices and nftables.
-CONFORMANCE := ./internal/store ./internal/hypervisor/... ./internal/node/csi ./internal/devbox/... ./nodeimage/kubernetes/modules/network-policy
+CONFORMANCE := ./internal/store ./internal/hypervisor/... ./internal/node/csi ./internal/devbox ./internal/base/process ./nodeimage/kubernetes/modules/network-policy
 
 # These packages start no goroutines, and run ten times faster without the race detector.
-PURE := ./internal/input/... ./internal/model/... ./internal/quota/... \
-  ./internal/clusterrule/... ./internal/hours/... ./internal/policy/... ./internal/placement/... ./internal/plan/... ./internal/setup/... ./internal/health/... \
-  ./internal/operation/... ./internal/option/... ./internal/webhook/... ./internal/manifest/... ./internal/addon/... ./internal/kind/... ./kinds/...
+PURE := ./internal/input/... ./internal/model/... ./internal/rules/... ./internal/kind/... ./kinds/...
 
 # The tests of this package kill controllers at every step, which takes minutes with the race detector.
 CONTROL := ./internal/control
@@ -242,7 +240,7 @@ REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|$(LARGE_STORE
 
 # These take several times as long with the race detector, and other tests run the same server with it.
 # unit runs them without it, and race with it.
-HEAVY := ./cmd/pleiad ./internal/cli ./internal/api ./internal/api/compat ./internal/imagefile ./internal/manual \
+HEAVY := ./cmd/pleiad ./internal/cli ./internal/api ./internal/api/compat ./internal/store/imagefile ./internal/server/manual \
   ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
 
 PLAIN := $(CONTROL) $(PURE) ./internal/devbox ./test/photon ./test/files ./test/uplink ./test/simulation
@@ -277,8 +275,8 @@ MANUAL_TESTS := ^Test(ManualNamesRealCommands|.*Reference|PhotonCommands|Compat|
 
 .PHONY: manual
 manual: go ## check the manual and the repository's rules
-	$(TEST) -count=1 -parallel 8 ./test/manual ./test/house ./internal/manual
-	$(TEST) -run '$(MANUAL_TESTS)' ./cmd/pleiad ./internal/cli ./internal/api/compat ./internal/hypervisor/vsphere ./internal/idp ./test/released
+	$(TEST) -count=1 -parallel 8 ./test/manual ./test/house ./internal/server/manual
+	$(TEST) -run '$(MANUAL_TESTS)' ./cmd/pleiad ./internal/cli ./internal/api/compat ./internal/hypervisor/vsphere ./internal/auth/idp ./test/released
 
 # A real server with simulated hosts, for the targets that need a browser.
 .PHONY: webserver

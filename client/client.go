@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/retry/failover"
+	"github.com/pleiad/pleiad/internal/base/retry/failover"
 )
 
 // Options configure a Client.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/retry/failover"
+	"github.com/pleiad/pleiad/internal/base/retry/failover"
 )
 
 // Client is a client of one installation, with a small client for each noun.

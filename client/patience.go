@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
 )
 
 // patience is how long a client waits for a server that has asked it to.

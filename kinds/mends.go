@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/pleiad/pleiad/internal/kind/declared"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // mends lists the corrections of released folders. docs/reference/kind-scripts.md says how to add one.

@@ -15,9 +15,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/pleiad/pleiad/internal/base/vocabulary"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
 	"github.com/pleiad/pleiad/internal/kind/declared"
-	"github.com/pleiad/pleiad/internal/vocabulary"
 	"github.com/pleiad/pleiad/kinds"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 	"github.com/pleiad/pleiad/nodeimage/internal/kindrecipe"

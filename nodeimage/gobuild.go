@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
 )
 
 // goBuild runs the go command in a component's module and reports its progress.

@@ -10,8 +10,8 @@ import (
 	"github.com/pleiad/pleiad/client"
 	api "github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/manifest"
-	"github.com/pleiad/pleiad/internal/manifest/local"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest/local"
 )
 
 // change is the server's plan for one document.

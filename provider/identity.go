@@ -9,7 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	api "github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // errGone means that a resource's object is known to be deleted. Another object may have its name.

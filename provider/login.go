@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringplanmodifier"
 
 	api "github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // loginResource implements resource.Resource for an application's login at a database. The server shows the

@@ -14,8 +14,8 @@ import (
 	"github.com/pleiad/pleiad/client"
 	api "github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/manifest"
-	"github.com/pleiad/pleiad/internal/manifest/local"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest/local"
 )
 
 // noun is what the resource and the data source of a kind share.

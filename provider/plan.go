@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	api "github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/manifest"
-	"github.com/pleiad/pleiad/internal/manifest/local"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest/local"
 )
 
 // planning completes the plan that Terraform proposes for a resource.

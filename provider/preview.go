@@ -8,7 +8,7 @@ import (
 
 	api "github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 func (n noun) hasData() bool {

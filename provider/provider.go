@@ -20,12 +20,12 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/internal/base/version"
 	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 	"github.com/pleiad/pleiad/internal/cli/workstation"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/userfile"
-	"github.com/pleiad/pleiad/internal/manifest"
-	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // pleiad implements provider.Provider. Terraform starts a process for each of its configurations.

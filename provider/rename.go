@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	api "github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // A subnet is the only object that keeps its id under a new name. The server compares references by name, so until

@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	api "github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // objectResource implements resource.Resource for a kind of document.

@@ -19,8 +19,8 @@
 groups:
   folder: internal/kind/{declared,lifecycle,floating}/ internal/node/*.go nodeimage/{folder,common/}
   kubernetes: internal/kind/{kubernetes,lifecycle,floating}/ internal/node/*.go nodeimage/kubernetes/{files,modules,versions}
-  data: internal/control/cluster/{backups,changelogs,copies,datadisks}/ internal/control/infra/{buckets,disks}/ internal/blob/
-  contents: internal/control/cluster/{contents,databackups,datarestores,mounts}/ internal/control/infra/repositories/ internal/{restic,kind/kubeobjects}/
+  data: internal/control/cluster/{backups,changelogs,copies,datadisks}/ internal/control/infra/{buckets,disks}/ internal/store/blob/
+  contents: internal/control/cluster/{contents,databackups,datarestores,mounts}/ internal/control/infra/repositories/ internal/{store/restic,kind/kubeobjects}/
   repair: internal/control/cluster/{clusters,nodefacts,observer,servicing}/ internal/control/infra/{nodes,vms}/
   addons: nodeimage/kubernetes/addons/ internal/node/{csi,installer}/ internal/control/cluster/{addons,volumes}/
   trial: test/e2e/{kinds,kindclient}_
@@ -156,7 +156,7 @@ targets:
     protects: upgrades
     days: 14
     waits: true
-    paths: internal/{store,plan,devbox}/ test/e2e/{serverupgrade,release}_
+    paths: internal/{store,rules/plan,devbox}/ test/e2e/{serverupgrade,release}_
     parts:
       - {name: clusters, minutes: 10, paths: +kubernetes +folder kinds/swarm/, with: {RUN: 'TestServerUpgrade\b'}}
       - name: mends
@@ -209,7 +209,7 @@ targets:
     protects: repair
     days: 14
     minutes: 4
-    check: internal/{store,retry}/ internal/control/base/reconcile/ test/{faults,etcdmember}/
+    check: internal/{store,base/retry}/ internal/control/base/reconcile/ test/{faults,etcdmember}/
 
   - target: faults
     shows: the controller is killed at every step, and so is each part of an installation with three servers
@@ -218,7 +218,7 @@ targets:
     maySkip: ^TestReal
     parts:
       - {name: controller, minutes: 15, paths: internal/control/, with: {PACKAGES: ./internal/control}}
-      - {name: servers, minutes: 10, paths: "internal/{store,retry,server}/ test/faults/", with: {PACKAGES: ./test/faults/...}}
+      - {name: servers, minutes: 10, paths: "internal/{store,base/retry,server}/ test/faults/", with: {PACKAGES: ./test/faults/...}}
 
   - target: e2e
     shows: Kubernetes and Swarm through long cases, such as frozen nodes, lost members and certificates that expire
@@ -262,7 +262,7 @@ targets:
     protects: repair
     days: 30
     waits: true
-    paths: +repair internal/{health,kind/programs}/ test/e2e/advice_
+    paths: +repair internal/{rules/health,kind/programs}/ test/e2e/advice_
     parts:
       - {name: kubernetes, minutes: 18, paths: +kubernetes, with: {RUN: TestAdvice/kubernetes}}
       - {name: quorum, minutes: 18, paths: +kubernetes, with: {RUN: TestAdvice/quorum}}
@@ -273,7 +273,7 @@ targets:
     protects: repair
     days: 30
     minutes: 15
-    paths: cmd/pleiad/ internal/{api,cli,imagefile,manual}/ internal/control/cluster/{datadisks,volumes}/
+    paths: cmd/pleiad/ internal/{api,cli,store/imagefile,server/manual}/ internal/control/cluster/{datadisks,volumes}/
     maySkip: ^Fuzz
 
   - target: soak
@@ -297,7 +297,7 @@ targets:
     protects: repair
     days: 30
     minutes: 20
-    paths: internal/{input,manifest,model,imagefile}/
+    paths: internal/{input,rules/manifest,model,store/imagefile}/
 
   - target: test-fresh
     shows: on a new Debian with only git and make, `make devbox` with PostgreSQL and with Kubernetes (13), and `make test` (12)
@@ -344,7 +344,7 @@ targets:
     shows: the `.deb`, the `.rpm` and `go install` on Debian 13 with systemd, up to a cluster from a terminal and from Chromium
     protects: installation
     days: 30
-    paths: deploy/package/ tools/release/ internal/{setup,cli/wizard}/ test/install/
+    paths: deploy/package/ tools/release/ internal/{rules/setup,cli/wizard}/ test/install/
     parts:
       - {name: package, minutes: 15, with: {SKIP: "TestInstall/(go|package_alone)"}}
       - {name: others, minutes: 15, with: {SKIP: 'TestInstall/^package(_and_page)?\b'}}
@@ -369,7 +369,7 @@ targets:
     days: 14
     minutes: 6
     unitTests: true
-    check: web/ test/webserver/ internal/manual/ internal/api/testdata/openapi
+    check: web/ test/webserver/ internal/server/manual/ internal/api/testdata/openapi
 
   - target: provider-test
     shows: the provider with OpenTofu, against simulated hosts
@@ -377,7 +377,7 @@ targets:
     days: 14
     minutes: 6
     unitTests: true
-    check: go.mod provider/ client/ internal/{manifest,control/files}/ test/terraform/
+    check: go.mod provider/ client/ internal/{rules/manifest,control/files}/ test/terraform/
 
   - target: slow-scenarios
     shows: the [scenarios](../develop/testing.md#scenarios-on-real-clusters) that `make test` leaves out, such as add-ons, Swarm and containers
@@ -499,7 +499,7 @@ targets:
     minutes: 9
     unitTests: true
     paths: go.mod
-    check: internal/{hypervisor,machined,node/csi,devbox/lxdhost,devbox/process,testutil}/ nodeimage/kubernetes/modules/network-policy/
+    check: internal/{hypervisor,node/machined,node/csi,base/process,testutil}/ nodeimage/kubernetes/modules/network-policy/
     maySkip: ^Test\w*Conformance\w*/
 
   - target: conformance
@@ -512,8 +512,8 @@ targets:
       - {name: store, minutes: 10, paths: internal/store/, with: {PACKAGES: ./internal/store}}
       - name: drivers
         minutes: 18
-        paths: internal/{hypervisor,node/csi,devbox}/
-        with: {PACKAGES: ./internal/hypervisor/... ./internal/node/... ./internal/devbox/... ./nodeimage/...}
+        paths: internal/{hypervisor,node/csi,devbox,base/process}/
+        with: {PACKAGES: ./internal/hypervisor/... ./internal/node/... ./internal/devbox ./internal/base/process ./nodeimage/...}
 
   - target: kvm-short
     shows: the node image boots in an emulated VM on libvirt, and its agent registers
@@ -535,8 +535,8 @@ targets:
     shows: Kubernetes, PostgreSQL and Swarm on plain Debian containers with `pleiad-machine`, and a worker in an emulated VM
     protects: platforms
     days: 30
-    paths: internal/{machined,hypervisor/machine}/ test/e2e/own{machines,system}_
-    check: cmd/pleiad-machine/ deploy/machine internal/machined/{boot/,systemd}
+    paths: internal/{node/machined,hypervisor/machine}/ test/e2e/own{machines,system}_
+    check: cmd/pleiad-machine/ deploy/machine internal/node/machined/{boot/,systemd}
     parts:
       - {name: clusters, minutes: 15, with: {RUN: TestOwnMachines}}
       - {name: system, minutes: 12, with: {RUN: TestOwnSystemIsLeftAlone}}
@@ -548,7 +548,7 @@ targets:
     protects: platforms
     days: 30
     minutes: 6
-    paths: internal/hypervisor/lxd internal/devbox/lxdhost/ test/incus/
+    paths: internal/hypervisor/lxd internal/hypervisor/lxd/lxdhost/ test/incus/
 
   - target: test-kvm
     shows: in emulated VMs, a control plane, a worker with NFS, containers, a company's services, and the boot of the OVA's disk
@@ -619,7 +619,7 @@ targets:
     shows: the manual's recipes for sign-in, against Samba 4.17 and Dex
     protects: platforms
     days: 90
-    paths: internal/idp/
+    paths: internal/auth/idp/
     parts:
       - {name: samba, minutes: 4, with: {SKIP: Dex}}
       - {name: dex, minutes: 2, with: {SKIP: Samba}}

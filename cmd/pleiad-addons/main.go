@@ -9,8 +9,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/node/installer"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 func main() {

@@ -6,8 +6,8 @@ import (
 	"context"
 	"os"
 
+	"github.com/pleiad/pleiad/internal/base/version"
 	"github.com/pleiad/pleiad/internal/cli"
-	"github.com/pleiad/pleiad/internal/version"
 )
 
 func main() {

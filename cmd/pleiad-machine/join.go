@@ -11,8 +11,8 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/machine/link"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/userfile"
-	"github.com/pleiad/pleiad/internal/machined"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/node/machined"
 )
 
 const maxToken = 4 << 10

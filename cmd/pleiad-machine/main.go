@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/base/version"
 	"github.com/pleiad/pleiad/internal/input/flagvalue"
-	"github.com/pleiad/pleiad/internal/machined"
-	"github.com/pleiad/pleiad/internal/machined/boot"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/internal/node/machined"
+	"github.com/pleiad/pleiad/internal/node/machined/boot"
 )
 
 func main() {

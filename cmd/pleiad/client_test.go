@@ -13,12 +13,12 @@ const module = "github.com/pleiad/pleiad/"
 // clientPackages are the packages of this module that the program may link on macOS and Windows,
 // in addition to those under internal/cli.
 var clientPackages = []string{
-	"cmd/pleiad", "internal/addon", "internal/store/backup/backupfile", "client", "client/types", "internal/health", "internal/imagefile",
-	"internal/kind", "internal/kubeconfig", "internal/server/localserver", "internal/model", "internal/pki", "internal/plan", "internal/policy",
-	"internal/quota", "internal/retry", "internal/retry/failover", "internal/version", "nodeimage/archive",
+	"cmd/pleiad", "internal/rules/addon", "internal/store/backup/backupfile", "client", "client/types", "internal/rules/health", "internal/store/imagefile",
+	"internal/kind", "internal/auth/kubeconfig", "internal/server/localserver", "internal/model", "internal/auth/pki", "internal/rules/plan", "internal/rules/policy",
+	"internal/rules/quota", "internal/base/retry", "internal/base/retry/failover", "internal/base/version", "nodeimage/archive",
 	"internal/input/cloudsfile", "internal/input/flagvalue", "internal/input/folderfile", "internal/input", "internal/input/userdata", "internal/input/userfile",
-	"internal/manifest", "internal/manifest/local", "internal/mask", "internal/operation", "internal/option", "internal/input/window",
-	"internal/input/sources", "internal/vocabulary",
+	"internal/rules/manifest", "internal/rules/manifest/local", "internal/base/mask", "internal/rules/operation", "internal/rules/option", "internal/input/window",
+	"internal/input/sources", "internal/base/vocabulary",
 	// for "kind init" and "kind check"
 	"internal/kind/declared", "internal/kind/diskspace", "internal/kind/egress", "internal/kind/firewall", "internal/kind/floating", "internal/kind/lifecycle",
 	"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/programs", "internal/kind/shellcode", "internal/kind/simulation", "internal/input/yamlfile", "kinds",

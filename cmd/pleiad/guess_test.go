@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/base/vocabulary"
 	"github.com/pleiad/pleiad/internal/cli"
-	"github.com/pleiad/pleiad/internal/vocabulary"
 )
 
 // typeIn runs a command line on a machine that knows no server.

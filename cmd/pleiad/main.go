@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/pleiad/pleiad/internal/base/version"
 	"github.com/pleiad/pleiad/internal/cli"
-	"github.com/pleiad/pleiad/internal/version"
 )
 
 func main() {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/internal/base/version"
 )
 
 // manCommand writes the man pages of a release.

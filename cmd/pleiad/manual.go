@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/manual"
+	"github.com/pleiad/pleiad/internal/server/manual"
 )
 
 // exportManualCommand gives a release's packages the same files that its server shows.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/internal/base/version"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/ec2"
 	"github.com/pleiad/pleiad/internal/hypervisor/ironic"
@@ -21,10 +22,9 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
-	"github.com/pleiad/pleiad/internal/manual"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/server"
-	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/internal/server/manual"
 	"github.com/pleiad/pleiad/kinds"
 	"github.com/pleiad/pleiad/web"
 )

@@ -13,11 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/pleiad/pleiad/internal/base/version"
 	"github.com/pleiad/pleiad/internal/cli"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/version"
 )
 
 func storeCommand() *cobra.Command {

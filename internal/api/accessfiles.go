@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/pleiad/pleiad/internal/kubeconfig"
+	"github.com/pleiad/pleiad/internal/auth/kubeconfig"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/webhook"
+	"github.com/pleiad/pleiad/internal/rules/webhook"
 )
 
 // omitted replaces a value that could be a secret.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // Authority is the service that manages the installation's CA.

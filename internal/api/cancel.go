@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
-	operations "github.com/pleiad/pleiad/internal/operation"
-	"github.com/pleiad/pleiad/internal/policy"
+	operations "github.com/pleiad/pleiad/internal/rules/operation"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 func cancelRoute(s *server) {

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
-	operations "github.com/pleiad/pleiad/internal/operation"
+	operations "github.com/pleiad/pleiad/internal/rules/operation"
 )
 
 // taskEntities has the objects of the society's tasks, whose ids are their operations.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/wire"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/pleiad/pleiad/internal/base/mask"
 	"github.com/pleiad/pleiad/internal/control/cluster/nodeaccess"
-	"github.com/pleiad/pleiad/internal/mask"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/wire"
 )

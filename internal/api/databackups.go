@@ -5,9 +5,9 @@ import (
 	"net/http"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
-	"github.com/pleiad/pleiad/internal/restic"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/restic"
 )
 
 // DataBackups is the service that takes the backups of VMs, disks and volumes.

@@ -12,7 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/files/rehearsal"
 	"github.com/pleiad/pleiad/internal/control/files/sets"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // delegate sends requests to the server's own handler for the user of another request. They are validated,

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

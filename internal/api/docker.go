@@ -13,7 +13,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/docker"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // Docker's clients have no tokens, and their paths collide with Photon's. The server therefore recognizes

@@ -23,8 +23,8 @@ import (
 
 	"github.com/pleiad/pleiad/internal/api/page"
 	"github.com/pleiad/pleiad/internal/control/base/changes"
-	conditions "github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
+	conditions "github.com/pleiad/pleiad/internal/rules/health"
 )
 
 // The event stream keeps a client's copy of the objects up to date. The server remembers a hash

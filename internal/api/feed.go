@@ -10,7 +10,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/usage"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // feeds lists the nouns of the event stream. The large ones come last, so that a page can show

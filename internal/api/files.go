@@ -11,8 +11,8 @@ import (
 	fileobjects "github.com/pleiad/pleiad/internal/control/files/objects"
 	"github.com/pleiad/pleiad/internal/control/files/sets"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // Files is the service that describes objects as files, and applies such files.

@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // fakeTokens is an Authenticator that accepts two fixed tokens. The user is an auditor.

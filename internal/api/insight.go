@@ -8,7 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/usage"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // Usage is the service that knows how much of everything is in use.

@@ -18,7 +18,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

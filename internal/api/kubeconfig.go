@@ -7,10 +7,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/pleiad/pleiad/internal/auth/kubeconfig"
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
-	"github.com/pleiad/pleiad/internal/kubeconfig"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // A downloaded kubeconfig must work without our command line, although a cluster's tokens last

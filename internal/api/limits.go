@@ -8,9 +8,9 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/throttle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
-	"github.com/pleiad/pleiad/internal/throttle"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // limits keep one caller from using up a replica's memory, CPU or store. docs/reference/limits.md lists them.

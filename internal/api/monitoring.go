@@ -11,7 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/cluster/monitoring"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // Monitoring is the service behind the monitoring stores of projects.

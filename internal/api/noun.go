@@ -8,7 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/preconditions"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // entry is a noun with the function that registers its routes.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // memory is a Source of a fixed list.

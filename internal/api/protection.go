@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // Protection is the service that turns deletion protection on and off.

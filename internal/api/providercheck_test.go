@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 type fakeProviderChecks struct{}

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 )
 
 // limitWarnings returns the warnings about the limits of a ticket or a project.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // reference is an object that the body of a request names.

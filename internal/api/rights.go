@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

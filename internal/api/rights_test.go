@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // Who may use a route, as lists of the callers in newSociety.

@@ -3,7 +3,7 @@ package api
 import (
 	"fmt"
 
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // rule says who may call a route.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 func (f fakeTenants) SetAddressLimit(_ context.Context, id string, spec model.AddressLimitSpec) (*model.Task, error) {

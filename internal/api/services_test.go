@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // calls is shared by the fakes of all services. They record the calls they get, and

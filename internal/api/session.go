@@ -13,7 +13,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // Browsers is the service that renews sessions for the web page and for its kubeconfigs.

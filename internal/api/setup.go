@@ -8,8 +8,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
-	"github.com/pleiad/pleiad/internal/setup"
+	"github.com/pleiad/pleiad/internal/rules/policy"
+	"github.com/pleiad/pleiad/internal/rules/setup"
 )
 
 // SetupLinks is the service that creates the first administrator.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/setup"
+	"github.com/pleiad/pleiad/internal/rules/setup"
 )
 
 // fakeSetup is an installation whose only host is suspended.

@@ -16,9 +16,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/pleiad/pleiad/internal/mask"
+	"github.com/pleiad/pleiad/internal/base/mask"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // bundleTasks is the number of a cluster's latest tasks in its support bundle.

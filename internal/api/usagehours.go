@@ -6,10 +6,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/pleiad/pleiad/internal/hours"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/hours"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // Metering is the service that knows for how long projects have held their quota.

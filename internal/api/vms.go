@@ -6,10 +6,10 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	conditions "github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/input/userdata"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	conditions "github.com/pleiad/pleiad/internal/rules/health"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // VMs is the service that manages VMs.

@@ -13,8 +13,8 @@ import (
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/convert"
-	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/health"
 )
 
 // errUnhealthy only sets the exit code: the command has printed the problems.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/option"
+	"github.com/pleiad/pleiad/internal/rules/option"
 )
 
 var differenceColumns = []column[types.CopyDifference]{

@@ -11,7 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/vocabulary"
+	"github.com/pleiad/pleiad/internal/base/vocabulary"
 )
 
 // defaultClusterType is the type that commands have always assumed without --type.

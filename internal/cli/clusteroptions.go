@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/option"
+	"github.com/pleiad/pleiad/internal/rules/option"
 )
 
 // addOptionFlags adds a flag for each of a cluster's options.

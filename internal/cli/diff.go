@@ -14,8 +14,8 @@ import (
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/manifest/local"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest/local"
 )
 
 // errDifferent means that "diff" has printed differences.

@@ -15,8 +15,8 @@ import (
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 func init() {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/option"
+	"github.com/pleiad/pleiad/internal/rules/option"
 )
 
 // flagsOfFields has the fields of the API whose flags have other names. After a flag's name may

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/health"
-	"github.com/pleiad/pleiad/internal/webhook"
+	"github.com/pleiad/pleiad/internal/rules/health"
+	"github.com/pleiad/pleiad/internal/rules/webhook"
 )
 
 func TestCheckAndWebhooks(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/imagefile"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 var images = resource[types.Image, client.Images]{

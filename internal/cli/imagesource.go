@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/imagefile"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 

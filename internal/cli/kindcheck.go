@@ -17,7 +17,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/kind/simulation"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/kinds"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/convert"
-	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/health"
 )
 
 // trial runs a new image of a kind on a server, in place of the last one.

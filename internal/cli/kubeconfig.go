@@ -9,9 +9,9 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/auth/kubeconfig"
 	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/kubeconfig"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

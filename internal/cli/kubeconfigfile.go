@@ -12,8 +12,8 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/auth/kubeconfig"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
-	"github.com/pleiad/pleiad/internal/kubeconfig"
 )
 
 // lockTimeout is how long another program may hold the lock of a kubeconfig.

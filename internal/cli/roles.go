@@ -10,7 +10,7 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 const objectHelp = "OBJECT is system, or NOUN/NAME for a tenant, project, cluster, vm or image."

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/auth/pki"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata from the output of the commands")

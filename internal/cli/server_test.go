@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // The objects of the test server have these ids.

@@ -12,7 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/cli/lookup"
 	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 	"github.com/pleiad/pleiad/internal/cli/wizard"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // setupLogin implements wizard.Login. It finds the server, creates its first administrator, and

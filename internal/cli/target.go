@@ -14,9 +14,9 @@ import (
 
 	"github.com/pleiad/pleiad/client"
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 func init() { register(forEveryone, targetCommand) }

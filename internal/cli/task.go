@@ -14,7 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/cli/notation"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/operation"
+	"github.com/pleiad/pleiad/internal/rules/operation"
 )
 
 var tasks = resource[types.Task, client.Tasks]{

@@ -12,7 +12,7 @@ import (
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 )
 
 var tickets = resource[types.ResourceTicket, client.ResourceTickets]{

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
-	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob/s3test"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store/backup"
+	"github.com/pleiad/pleiad/internal/store/blob/s3test"
 )
 
 func TestBucketMustTakeParts(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/operation"
+	"github.com/pleiad/pleiad/internal/rules/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -15,12 +15,12 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 // logWorld has a cluster with one node, whose kind has a change log. The tests act for the node's scripts.

@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

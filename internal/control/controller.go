@@ -8,7 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob"
+	"github.com/pleiad/pleiad/internal/auth/idp"
+	"github.com/pleiad/pleiad/internal/auth/passwordcheck"
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control/base/audit"
 	"github.com/pleiad/pleiad/internal/control/base/changes"
 	"github.com/pleiad/pleiad/internal/control/base/history"
@@ -67,13 +69,11 @@ import (
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/hypervisor"
-	"github.com/pleiad/pleiad/internal/idp"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/passwordcheck"
-	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/blob"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 // Config holds the dependencies and settings of a Controller.

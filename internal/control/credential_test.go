@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -6,7 +6,6 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/databackups"
@@ -15,7 +14,8 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/authority"
 	"github.com/pleiad/pleiad/internal/control/infra/repositories"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
-	"github.com/pleiad/pleiad/internal/restic"
+	"github.com/pleiad/pleiad/internal/store/blob"
+	"github.com/pleiad/pleiad/internal/store/restic"
 )
 
 // tidiers is how many repositories a server tidies at once.

@@ -3,9 +3,9 @@ package control_test
 import (
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
-	"github.com/pleiad/pleiad/internal/idp/idptest"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 func TestProlongedTokenFollowsTheProvider(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/rules/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

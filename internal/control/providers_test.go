@@ -6,8 +6,8 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
-	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/auth/idp"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/tenant/accounts"
-	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )

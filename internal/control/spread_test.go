@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/health"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/timeline"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/timeline"
 )
 
 // TaskTimeline returns the steps of a task, and what the nodes of its cluster did in that time.

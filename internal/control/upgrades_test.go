@@ -19,7 +19,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"

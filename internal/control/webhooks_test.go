@@ -16,10 +16,10 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
 	"github.com/pleiad/pleiad/internal/control/controltest"
-	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/health"
+	"github.com/pleiad/pleiad/internal/rules/webhook"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/webhook"
 )
 
 const webhookSecret = "0123456789abcdef"

@@ -10,7 +10,7 @@ import (
 	"os"
 	"text/template"
 
-	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdhost"
 )
 
 //go:embed devbox.yaml.tmpl

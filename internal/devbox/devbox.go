@@ -25,10 +25,10 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
+	"github.com/pleiad/pleiad/internal/base/process"
 	"github.com/pleiad/pleiad/internal/cli/workstation"
-	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
-	"github.com/pleiad/pleiad/internal/devbox/process"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdhost"
 )
 
 // Options describe a devbox.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/devbox/process"
+	"github.com/pleiad/pleiad/internal/base/process"
 )
 
 // TestDownAfterFailedUp checks that Down removes all hosts of an Up that failed at its first daemon.

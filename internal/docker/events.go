@@ -12,8 +12,8 @@ import (
 
 	"github.com/moby/moby/api/types/events"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/docker/spec"
-	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/docker/spec"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/rules/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Restorer is a Kind whose clusters can be backed up and restored. Its decisions carry out

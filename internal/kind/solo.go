@@ -2,7 +2,7 @@ package kind
 
 import (
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // SoloRole describes nodes that boot the image of a kind, but belong to no cluster.

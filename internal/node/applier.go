@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Delays between attempts of a failed step.

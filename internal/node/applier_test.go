@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // The scripts in testdata/applier consist of these lines:

@@ -17,11 +17,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/retry/failover"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
-	"github.com/pleiad/pleiad/internal/plan"
-	"github.com/pleiad/pleiad/internal/retry/failover"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // requestTimeout limits a request to one controller, not counting the wait time of a long

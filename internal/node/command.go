@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Runner runs programs. It returns when the program has ended. If ctx ends first, it stops the

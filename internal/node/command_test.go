@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 func runNow(t *testing.T, c Cmd) (Output, error) {

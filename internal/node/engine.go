@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // journal stores the engine's state. When a method returns, its argument is on disk.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
 )
 
 // writeFile replaces the file at path atomically, unless it already has this content and mode. It

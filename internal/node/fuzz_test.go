@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // FuzzState starts an agent with arbitrary state files. It must continue with what is

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 const (

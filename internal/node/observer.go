@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // minObservationTimeout lets frequent observations succeed on a busy node.

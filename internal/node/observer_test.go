@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // An observation runs as long as it is in the plan, even while a step hangs, and only

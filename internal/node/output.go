@@ -10,7 +10,7 @@ import (
 	"os"
 
 	"github.com/pleiad/pleiad/internal/node/wire"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // uploadOutput uploads a backup while its command writes it. The command runs again for each

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 func TestOnlyPacketsAreRepeatedEarly(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
-	"github.com/pleiad/pleiad/internal/plan"
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Timeouts of a single check.

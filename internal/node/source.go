@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
-	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // errAbsent means that a source has no bootstrap document for this node yet.

@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/wire"
-	"github.com/pleiad/pleiad/internal/retry"
 )
 
 const toolUsage = `usage:

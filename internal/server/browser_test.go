@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/idp/idptest"
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 )
 
 // browser is a client that keeps cookies.

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
-	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/auth/pki"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
 )
 
 // servingCertificate holds the certificate of the HTTPS listener. It is kept in a file, because

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/auth/pki"
 )
 
 // The certificate is renewed after two thirds of its lifetime. If that fails, the old one

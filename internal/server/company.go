@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // companyCertificate is a certificate that people's machines already trust. Its methods accept

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/throttle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/throttle"
 )
 
 const (

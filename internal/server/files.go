@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/idp"
+	"github.com/pleiad/pleiad/internal/auth/idp"
 )
 
 // expiryWarning is how long before its end a company's certificate causes a warning.

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -24,9 +24,9 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/machine"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
-	"github.com/pleiad/pleiad/internal/machined"
-	"github.com/pleiad/pleiad/internal/machined/machinetest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/node/machined"
+	"github.com/pleiad/pleiad/internal/node/machined/machinetest"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 

@@ -16,12 +16,12 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/base/mask"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
-	"github.com/pleiad/pleiad/internal/mask"
 	"github.com/pleiad/pleiad/internal/node"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/store"

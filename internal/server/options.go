@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/auth/idp"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
-	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/store"
 )

@@ -22,10 +22,10 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/simnode"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
-	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/idp/idptest"
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )
 

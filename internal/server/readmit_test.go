@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -18,7 +19,6 @@ import (
 	"github.com/pleiad/pleiad/internal/node"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // stuck is a node.Runner whose programs never end. It calls planned when one starts, which

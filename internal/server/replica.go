@@ -22,9 +22,9 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/pleiad/pleiad/internal/api"
-	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/auth/pki"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // replicaOrganization is the organization in the certificates of replicas. It distinguishes

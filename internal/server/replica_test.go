@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/api"
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )

@@ -22,13 +22,13 @@ import (
 	"github.com/pleiad/pleiad/internal/docker"
 	"github.com/pleiad/pleiad/internal/docker/imagecache"
 	"github.com/pleiad/pleiad/internal/docker/spec"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/restic"
 	"github.com/pleiad/pleiad/internal/server/localserver"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
+	"github.com/pleiad/pleiad/internal/store/restic"
 	"github.com/pleiad/pleiad/kinds"
 )
 

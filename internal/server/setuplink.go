@@ -5,7 +5,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
 	"github.com/pleiad/pleiad/internal/control"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
-	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 

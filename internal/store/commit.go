@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
 )
 
 // committer runs updates against the cache and commits them to etcd, in batches by group.

@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/internal/base/version"
 )
 
 // Pair is a key without the store's prefix, and its value as stored in etcd: objects are

@@ -14,8 +14,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
+	"github.com/pleiad/pleiad/internal/base/retry"
 )
 
 // Restore creates a store from the pairs that the each callback writes. The destination must

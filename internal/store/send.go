@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
 )
 
 // conflictError means that something the transaction read had changed by revision rev.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/retry"
-	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/internal/base/retry"
+	"github.com/pleiad/pleiad/internal/base/version"
 )
 
 // Revision is a revision of etcd. Each commit creates a new one.

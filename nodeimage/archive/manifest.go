@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 // ManifestName is the name of an archive's first entry.

@@ -18,7 +18,7 @@ const photonRate = 1904.0
 
 // benchmarks runs the Go benchmarks of placement and of the store.
 func (b *bench) benchmarks(ctx context.Context) error {
-	choice, err := b.goBench(ctx, "./internal/placement", "^BenchmarkChoose10000Hosts$/^(one|cluster-of-3)$")
+	choice, err := b.goBench(ctx, "./internal/rules/placement", "^BenchmarkChoose10000Hosts$/^(one|cluster-of-3)$")
 	if err != nil {
 		return err
 	}

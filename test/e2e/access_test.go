@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/idp/idptest"
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob/s3test"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store/backup/backupfile"
+	"github.com/pleiad/pleiad/internal/store/blob/s3test"
 )
 
 var ageRounds = flag.Int("age-rounds", 200, "`number` of times that TestKindsAge runs each job")

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/pleiad/pleiad/internal/blob/s3test"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store/blob/s3test"
 )
 
 var volumeGB = flag.Int("volume-gb", 0, "measure the backup of a volume with this many GB")

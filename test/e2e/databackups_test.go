@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob/s3test"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store/blob/s3test"
 )
 
 // shopManifests has a Secret, a Service, and a StatefulSet whose pod notes the commands of each backup in its volume.

@@ -26,8 +26,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // registryName is the name of the company's registry. Only the proxy can resolve it.

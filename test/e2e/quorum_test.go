@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/health"
 )
 
 // TestLostQuorum recovers clusters from one of three voters, and then from a backup.

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob/s3test"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store/blob/s3test"
 )
 
 // TestRecovery brings a PostgreSQL back from its backups and its change log. It has a box of its own,

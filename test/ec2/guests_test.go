@@ -15,10 +15,10 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdhost"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/test/lab"
 	"github.com/pleiad/pleiad/test/lxdimage"

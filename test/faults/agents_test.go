@@ -8,12 +8,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control/simnode"
 	"github.com/pleiad/pleiad/internal/node"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/node/wire"
-	"github.com/pleiad/pleiad/internal/pki"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // agents connects simulated nodes to their servers with the real agent's client, over mutual

@@ -15,7 +15,7 @@ func TestClientNeedsOnlyTheStandardLibrary(t *testing.T) {
 		t.Fatalf("go list: got %q, %v; want packages", out, err)
 	}
 	for path := range strings.Lines(string(out)) {
-		if !strings.HasPrefix(path, module+"client") && !strings.HasPrefix(path, module+"internal/retry") {
+		if !strings.HasPrefix(path, module+"client") && !strings.HasPrefix(path, module+"internal/base/retry") {
 			t.Errorf("the client imports %s", path)
 		}
 	}

@@ -28,14 +28,14 @@ const (
 // rooms lists the packages in order. Each may import only those on earlier lines, so imports
 // cannot form a cycle. An entry includes its subpackages, unless they are listed themselves.
 var rooms = [][]string{
-	{"internal/input", "internal/vocabulary"},
+	{"internal/input", "internal/base/vocabulary"},
 	{"internal/input/userfile", "internal/input/window"},
 	{"internal/input/yamlfile", "internal/input/folderfile", "internal/input/flagvalue"},
-	{"internal/model", "internal/mask", "internal/version", "internal/server/settings"},
-	{"internal/input/cloudsfile", "internal/input/userdata", "internal/input/sources", "internal/quota", "internal/policy", "internal/throttle"},
-	{"internal/placement", "internal/addon", "internal/setup", "internal/health", "internal/timeline", "internal/logtext", "internal/operation", "internal/option"},
-	{"internal/webhook", "internal/manifest", "internal/clusterrule", "internal/hours"},
-	{"internal/plan"},
+	{"internal/model", "internal/base/mask", "internal/base/version", "internal/server/settings"},
+	{"internal/input/cloudsfile", "internal/input/userdata", "internal/input/sources", "internal/rules/quota", "internal/rules/policy", "internal/base/throttle"},
+	{"internal/rules/placement", "internal/rules/addon", "internal/rules/setup", "internal/rules/health", "internal/rules/timeline", "internal/base/logtext", "internal/rules/operation", "internal/rules/option"},
+	{"internal/rules/webhook", "internal/rules/manifest", "internal/rules/clusterrule", "internal/rules/hours"},
+	{"internal/rules/plan"},
 	{"internal/kind"},
 	{"internal/kind/quantity"},
 	{"internal/kind/nodespec", "internal/kind/nodestate", "internal/kind/autoscale", "internal/kind/kubesettings", "internal/kind/shellcode"},
@@ -46,21 +46,20 @@ var rooms = [][]string{
 	{"kinds"},
 	{"internal/kind/simulation"},
 	{"internal/kind/kindtest"}, // only the kinds' tests import it
-	{"internal/pki", "internal/retry"},
-	{"internal/idp", "internal/kubeconfig", "internal/passwordcheck", "web"},
-	{"internal/testutil/borrowed", "internal/testutil/wiretest", "internal/testutil/porttest", "internal/testutil/programtest", "internal/testutil/tofutest", "internal/testutil/ttytest", "internal/atomicfile"},
+	{"internal/auth/pki", "internal/base/retry", "internal/base/process"},
+	{"internal/auth/idp", "internal/auth/kubeconfig", "internal/auth/passwordcheck", "web"},
+	{"internal/testutil/borrowed", "internal/testutil/wiretest", "internal/testutil/porttest", "internal/testutil/programtest", "internal/testutil/tofutest", "internal/testutil/ttytest", "internal/base/atomicfile"},
 	{"internal/server/localserver"},
 	{"nodeimage/archive"},
 	{"internal/store"},
 	{"internal/store/backup"},
-	{"internal/imagefile", "internal/blob"},
-	{"internal/hypervisor", "internal/restic"},
-	{"internal/devbox/process"},
-	{"internal/devbox/lxdhost"}, // the LXD driver's tests run a real daemon
+	{"internal/store/imagefile", "internal/store/blob"},
+	{"internal/hypervisor", "internal/store/restic"},
+	{"internal/hypervisor/lxd/lxdhost"}, // the LXD driver's tests run a real daemon
 	{"internal/hypervisor/ec2", "internal/hypervisor/ironic", "internal/hypervisor/openstack", "internal/hypervisor/machine", "internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
 	{"internal/hypervisor/conformance"},
 	{"internal/node/bootstrap", "internal/node/call"},
-	{"internal/node/csi", "internal/node", "internal/machined"},
+	{"internal/node/csi", "internal/node", "internal/node/machined"},
 	{"internal/control/simnode"},
 	{"internal/control/base/tasks"},
 	{"internal/control/base/metering"},
@@ -99,7 +98,7 @@ var rooms = [][]string{
 	{"internal/docker"},
 	{"internal/api"},
 	{"client"},
-	{"internal/manifest/local"},
+	{"internal/rules/manifest/local"},
 	{"github.com/pleiad/pleiad"}, // the root package
 	{"docs"},
 	{"nodeimage/internal/source"},
@@ -108,16 +107,19 @@ var rooms = [][]string{
 	{"internal/cli"},
 	{"internal/server"},
 	{"internal/devbox"},
-	{"internal/manual"}, // late, so that a changed page repeats few tests
+	{"internal/server/manual"}, // late, so that a changed page repeats few tests
 	{"cmd"},
 	{"test"},
 }
 
 // pure rooms do no I/O, read no clock, start no goroutine.
-var pure = []string{"internal/vocabulary", "internal/clusterrule", "internal/hours", "internal/operation", "internal/option", "internal/manifest", "internal/mask", "internal/logtext", "internal/input", "internal/model", "internal/health", "internal/timeline", "internal/webhook", "internal/addon", "internal/quota", "internal/policy", "internal/placement", "internal/setup", "internal/plan", "internal/kind", "internal/docker/spec"}
+var pure = []string{
+	"internal/base/vocabulary", "internal/base/mask", "internal/base/logtext", "internal/input", "internal/model", "internal/rules",
+	"internal/kind", "internal/docker/spec",
+}
 
 // impure packages lie inside pure rooms, but read files or flags.
-var impure = []string{"internal/manifest/local", "internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}
+var impure = []string{"internal/rules/manifest/local", "internal/kind/kindtest", "internal/input/userfile", "internal/input/folderfile", "internal/input/flagvalue"}
 
 // banned lists the packages that pure rooms must not import.
 var banned = []string{

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/devbox"
-	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdhost"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
 	"github.com/pleiad/pleiad/test/uplink"
 )

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/client"
-	"github.com/pleiad/pleiad/internal/pki"
-	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/internal/auth/pki"
+	"github.com/pleiad/pleiad/internal/base/version"
 )
 
 const (

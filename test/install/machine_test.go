@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdhost"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 

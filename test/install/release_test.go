@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/version"
 	"github.com/pleiad/pleiad/internal/testutil/tofutest"
-	"github.com/pleiad/pleiad/internal/version"
 )
 
 const root = "../.."

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/devbox/process"
+	"github.com/pleiad/pleiad/internal/base/process"
 	"github.com/pleiad/pleiad/internal/hypervisor/libvirt/libvirttest"
 )
 

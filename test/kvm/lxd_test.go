@@ -17,9 +17,9 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 // TestLXD runs virtual machines on a real LXD daemon.

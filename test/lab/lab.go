@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/devbox/process"
+	"github.com/pleiad/pleiad/internal/base/process"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/health"
+	"github.com/pleiad/pleiad/internal/rules/health"
 )
 
 func TestConditionsReference(t *testing.T) {

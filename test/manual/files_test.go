@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/manifest"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 const filesIntroduction = `These are the keys of [the files that describe objects](../use/files.md). Each document also has the key "kind".

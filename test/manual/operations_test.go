@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	registry "github.com/pleiad/pleiad/internal/operation"
+	registry "github.com/pleiad/pleiad/internal/rules/operation"
 )
 
 func TestOperationsReference(t *testing.T) {

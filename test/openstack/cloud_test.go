@@ -19,8 +19,8 @@ import (
 	"github.com/gophercloud/gophercloud/v2"
 	stack "github.com/gophercloud/gophercloud/v2/openstack"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/hypervisor"
-	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/test/lab"
 )
 

@@ -29,7 +29,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere/vspheretest"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/internal/server/localserver"
 	"github.com/pleiad/pleiad/kinds"

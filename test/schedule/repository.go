@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
 )
 
 // repository is the path of a working tree.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // trust is the name of the CA that has signed a node's certificate, and those of the CAs that the node accepts.

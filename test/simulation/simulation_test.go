@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/operation"
+	"github.com/pleiad/pleiad/internal/rules/operation"
 )
 
 // fixedSeeds is how many seeds CI runs, from 1.

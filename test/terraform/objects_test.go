@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/base/applied"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

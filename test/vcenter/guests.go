@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere/vspheretest"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/test/lxdimage"

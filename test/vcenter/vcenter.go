@@ -21,10 +21,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdhost"
 	"github.com/pleiad/pleiad/internal/hypervisor/vsphere/vspheretest"
 	"github.com/pleiad/pleiad/test/lxdimage"
 )

@@ -15,12 +15,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node"
 	"github.com/pleiad/pleiad/internal/node/call"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // answer plays the agent of a simulated node. It runs no program. The call ends when the server hangs up.

@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/pleiad/pleiad/internal/machined"
-	"github.com/pleiad/pleiad/internal/machined/machinetest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/node/machined"
+	"github.com/pleiad/pleiad/internal/node/machined/machinetest"
 )
 
 // runMachines lets two simulated machines join, and keeps them connected until ctx ends.

@@ -19,15 +19,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/pleiad/pleiad/internal/auth/idp/idptest"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/machine"
-	"github.com/pleiad/pleiad/internal/idp/idptest"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
-	"github.com/pleiad/pleiad/internal/manual"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/server"
+	"github.com/pleiad/pleiad/internal/server/manual"
 )
 
 var (

@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/simnode"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
-	"github.com/pleiad/pleiad/internal/plan"
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // bulkPrefix starts the names of the clusters of -clusters. Their nodes skip all steps.

@@ -80,7 +80,7 @@ func (r *release) compile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ldflags := "-s -w -X github.com/pleiad/pleiad/internal/version.revision=" + string(bytes.TrimSpace(revision))
+	ldflags := "-s -w -X github.com/pleiad/pleiad/internal/base/version.revision=" + string(bytes.TrimSpace(revision))
 	r.programs = map[string]string{}
 	if program := os.Getenv("PROGRAM"); program != "" {
 		r.programs[ownPlatform] = program

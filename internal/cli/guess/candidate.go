@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/vocabulary"
+	"github.com/pleiad/pleiad/internal/base/vocabulary"
 )
 
 // usualNoun is what people mean if they name no noun.

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/base/vocabulary"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/vocabulary"
 )
 
 // typed is a command line whose flags have been read as those of one candidate.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/base/vocabulary"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/vocabulary"
 )
 
 // atom is a word of a command line, or a part of one such as describe-db-instances.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/client"
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // Login is an installation, and a user's tokens for it.

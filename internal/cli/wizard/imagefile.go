@@ -12,7 +12,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/cli/clierr"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/imagefile"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 

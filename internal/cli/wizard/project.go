@@ -6,7 +6,7 @@ import (
 
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/notation"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 )
 
 // projectStep creates a tenant with a quota, and a project.

@@ -3,8 +3,8 @@ package simnode
 import (
 	"encoding/json"
 
-	"github.com/pleiad/pleiad/internal/addon"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/addon"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // observeAddOns reports that the add-ons in a plan have been applied and are healthy.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // agent applies the plans of one running node. Like the real agent, it runs the steps of a lane in

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // recorder is a controller that keeps the last report.

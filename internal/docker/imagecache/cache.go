@@ -23,9 +23,9 @@ import (
 	"github.com/moby/moby/api/types/image"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
-	"github.com/pleiad/pleiad/internal/blob"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store/blob"
 )
 
 // DefaultLimit is the total size of each project's images in bytes.

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // DialTimeout is how long a host has to accept a connection.

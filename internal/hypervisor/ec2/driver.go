@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/hypervisor"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // Connector connects to EC2 with an access key: its ID is the user name, and its secret the password.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 const (

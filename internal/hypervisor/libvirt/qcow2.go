@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 const (

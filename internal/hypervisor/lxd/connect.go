@@ -13,7 +13,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 )
 
 // FuzzInstance reads an instance and its state from any server.

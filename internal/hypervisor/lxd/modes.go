@@ -11,7 +11,7 @@ import (
 	"path"
 	"strconv"
 
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 )
 
 // An import resets the mode of a volume's top folder to importedMode, so only the folder's owner can still write there.

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdtest"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )

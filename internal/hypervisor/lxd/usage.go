@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 )
 
 // Usage implements hypervisor.Meters.

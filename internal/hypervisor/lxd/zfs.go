@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/hypervisor/lxdapi"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -21,10 +21,10 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/conformance"
 	"github.com/pleiad/pleiad/internal/hypervisor/machine"
 	"github.com/pleiad/pleiad/internal/hypervisor/machine/link"
-	"github.com/pleiad/pleiad/internal/machined/boot"
-	"github.com/pleiad/pleiad/internal/machined/host"
-	"github.com/pleiad/pleiad/internal/machined/machinetest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/node/machined/boot"
+	"github.com/pleiad/pleiad/internal/node/machined/host"
+	"github.com/pleiad/pleiad/internal/node/machined/machinetest"
 	"github.com/pleiad/pleiad/internal/testutil/programtest"
 )
 

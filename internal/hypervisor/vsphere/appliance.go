@@ -17,7 +17,7 @@ import (
 	"github.com/vmware/govmomi/vim25/types"
 	"github.com/vmware/govmomi/vmdk"
 
-	"github.com/pleiad/pleiad/internal/imagefile"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 const (

@@ -20,8 +20,8 @@ import (
 	"github.com/vmware/govmomi/vim25/soap"
 	"github.com/vmware/govmomi/vim25/types"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
-	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // keepAliveInterval is well below the 30 minutes after which vSphere ends an idle session.

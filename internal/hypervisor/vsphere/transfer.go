@@ -24,9 +24,9 @@ import (
 	"github.com/vmware/govmomi/vim25/types"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/retry"
 )
 
 // leaseRenewal is well below the five minutes after which vSphere ends a silent lease.

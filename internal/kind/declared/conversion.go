@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/diskspace"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // The leader of the control plane rehearses a conversion on a copy, and later converts the data. Both scripts can

@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/diskspace"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 var database = map[string]string{"kind.yaml": `type: DATABASE

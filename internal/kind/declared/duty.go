@@ -3,7 +3,7 @@ package declared
 import (
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 const (

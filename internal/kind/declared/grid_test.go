@@ -12,7 +12,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // grid has the parts of the format that Swarm does not use.

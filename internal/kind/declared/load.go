@@ -9,10 +9,10 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 const specFile = "kind.yaml"

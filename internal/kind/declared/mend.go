@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 //go:embed scripts/mend.sh

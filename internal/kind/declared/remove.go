@@ -5,7 +5,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // A leader drains a surplus node and takes its vote. Then the node leaves, the leader forgets it,

@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/input/yamlfile"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Rendered returns the kind's own files that a step writes on a node of a role. The error is about

@@ -3,7 +3,7 @@ package declared
 import (
 	"github.com/pleiad/pleiad/internal/kind/diskspace"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // resetActions returns the actions that a kind gets for its roles with the remedy reset.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // The script review finds what owners have done on purpose, but may have forgotten, such as pausing a

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/addon"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 const tunableKind = `type: TUNABLE

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind/egress"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Ids of the steps that a node does for itself.

@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // TestTellsTheTruth runs swarms through users' mishaps, with agents of this release and older ones.

@@ -13,7 +13,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 var runtime = Runtime{Unit: "runtime.service", Local: []string{".svc"}, ReadyScript: "exit 0", MaxRestarts: 1}

@@ -16,7 +16,7 @@ import (
 	_ "embed"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Names in conditions and plans.

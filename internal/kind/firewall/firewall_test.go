@@ -7,7 +7,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 func TestRunningNodesKeepTheirSetType(t *testing.T) {

@@ -3,7 +3,7 @@ package firewall
 import (
 	_ "embed"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // On an operator's own machine, a node's rules also apply to the machine's programs and its other networks. There the

@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/input/sources"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // A cluster's allowed sources apply before any address is translated, and so also to node ports, published ports and

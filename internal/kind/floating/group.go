@@ -8,7 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Member is a control plane node whose VM exists. The VM may be in the process of deletion.

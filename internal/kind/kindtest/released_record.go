@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/version"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/version"
 )
 
 // Recorder builds clusters with the current code, and records them for later releases.

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/addon"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // The leader installs add-ons from the manifests in its image. These steps have a lane of their

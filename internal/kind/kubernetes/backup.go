@@ -8,7 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // A backup holds the cluster's keys in etcd. A control plane node reads them with the API server's

@@ -5,7 +5,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // A control plane node follows as much of the CIS benchmark as its cluster did when the node was created, so no

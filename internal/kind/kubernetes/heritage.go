@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // A node's successor inherits the labels and taints that users have given its Node. Annotations mostly belong to

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // joining returns a cluster whose workers have just been told to join.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // flannelPort is the UDP port of flannel's VXLAN.

@@ -8,7 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // This file contains observations of nodes in addition to their agents' reports: each node checks

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // When a node takes unusually long to become Ready, the leader asks Kubernetes why.

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/etcdspace"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/addon"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 var record = flag.String("record", "", "record this release's clusters, with the node image in this `file`")

@@ -7,7 +7,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/firewall"
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // remedyTimeout is the time limit of a remedy, in seconds.

@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/kindtest"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // settled returns a cluster whose nodes have their complete plans.

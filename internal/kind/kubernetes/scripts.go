@@ -4,7 +4,7 @@ import (
 	_ "embed"
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // These scripts run on the nodes of all released images, so they use only programs that those have.

@@ -10,7 +10,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/kubesettings"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 var (

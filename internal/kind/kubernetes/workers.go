@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // workerPlanner sets the plans of the workers.

@@ -6,7 +6,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind/diskspace"
 	"github.com/pleiad/pleiad/internal/kind/programs"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // watch adds the observation of its disks and programs to a node that serves or is observed. A leader that is

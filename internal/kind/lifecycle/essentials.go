@@ -6,7 +6,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Essentials are the things inside a cluster that Pleiad relies on, and that its owner can delete: a

@@ -3,7 +3,7 @@ package lifecycle
 import (
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // A node's heritage is what users have set on it inside the cluster, such as labels. The leader reads it before the node is

@@ -8,7 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // StepRemedy is the id of the step that mends a node in place. It also records when the trouble began.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // MaxLeaving is the number of nodes that a leader removes at once. Each needs up to three steps in

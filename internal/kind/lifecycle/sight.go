@@ -8,7 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // ObserveEvery is the usual interval of an observation, in seconds. With the 50 seconds that

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // maxSymptoms is how many symptoms in a row get a grace period. A node that keeps changing its symptom would

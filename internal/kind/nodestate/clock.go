@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // A decision keeps no state, so a command that must be timed carries its start in its environment.

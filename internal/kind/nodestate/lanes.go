@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Lanes keep work that fails or waits from holding up other work on the same node. The steps that

@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // State describes a node that the spec asks for, or a surplus one that still exists.

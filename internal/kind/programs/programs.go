@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 //go:embed watch.sh

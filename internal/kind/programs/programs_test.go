@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // watch runs the observation with stand-ins for some commands, and describes its result.

@@ -19,9 +19,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
+	"github.com/pleiad/pleiad/internal/base/retry/failover"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/retry"
-	"github.com/pleiad/pleiad/internal/retry/failover"
 )
 
 const (

@@ -6,12 +6,12 @@ import (
 	"path"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
 	"github.com/pleiad/pleiad/internal/input/userfile"
 	"github.com/pleiad/pleiad/internal/input/yamlfile"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 const templateExtension = ".tmpl"

@@ -8,7 +8,7 @@ import (
 	"testing/fstest"
 	"unicode/utf16"
 
-	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 func TestRenderReadsManifestsHoweverTheyWereSaved(t *testing.T) {

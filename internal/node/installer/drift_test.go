@@ -3,7 +3,7 @@ package installer
 import (
 	"net/http"
 
-	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 func testMishaps(s *shop) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 // check is an object on which an add-on's health depends.

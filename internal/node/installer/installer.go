@@ -18,9 +18,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/addon"
-	"github.com/pleiad/pleiad/internal/atomicfile"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 // Installer manages the add-ons of one cluster.

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 // cluster is an API server that stores objects by name, and refuses those that contain "invalid".

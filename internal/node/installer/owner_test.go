@@ -11,7 +11,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/input/folderfile"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 // Annotations in manifests.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/pleiad/pleiad/internal/atomicfile"
-	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/auth/pki"
+	"github.com/pleiad/pleiad/internal/base/atomicfile"
 	"github.com/pleiad/pleiad/internal/server/settings"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // check fails unless a copy is refused or equal to the result of package json, and reports which it is.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/version"
+	"github.com/pleiad/pleiad/internal/base/version"
 )
 
 const installed = "/usr/local/lib/pleiad-test/"

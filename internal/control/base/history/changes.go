@@ -11,7 +11,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/option"
+	"github.com/pleiad/pleiad/internal/rules/option"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

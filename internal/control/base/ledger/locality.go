@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/rules/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

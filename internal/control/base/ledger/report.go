@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
-	"github.com/pleiad/pleiad/internal/hours"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/hours"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

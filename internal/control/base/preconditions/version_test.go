@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/option"
+	"github.com/pleiad/pleiad/internal/rules/option"
 )
 
 func TestEachOptionChangesTheVersion(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

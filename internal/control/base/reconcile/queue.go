@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/base/retry"
 )
 
 // queue calls a function for each added key, never concurrently for the same key. A key that is

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/operation"
+	"github.com/pleiad/pleiad/internal/rules/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/placement"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/placement"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 )
 
 // Backups lets a new cluster start from a backup, and knows the room for its own.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/option"
+	"github.com/pleiad/pleiad/internal/rules/option"
 )
 
 // chooseOptions gives a new cluster the options in its spec. Its disks must have their size.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 // PoolSettings returns the settings of a pool after some changes. An empty value removes one. The kind

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/nodespec"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 )
 
 // maxAddressProperties is the highest N in the extended properties ROLE_ipN.

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/blob"
 )
 
 // DownloadBackup writes a backup, or its base, for a control plane node that a running restore or test has told to load it.

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/blob"
 )
 
 const (

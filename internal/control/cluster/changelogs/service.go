@@ -11,12 +11,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/wire"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/blob"
 )
 
 // minFile is what a smaller file counts as, so that the limit also bounds the number of files.

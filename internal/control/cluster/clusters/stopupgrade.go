@@ -5,11 +5,11 @@ import (
 	"context"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
 	"github.com/pleiad/pleiad/internal/control/cluster/conversions"
 	"github.com/pleiad/pleiad/internal/control/cluster/disruptions"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/databackups"
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/repositories"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/restic"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/restic"
 )
 
 // taking is one attempt at a backup.

@@ -13,8 +13,8 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/mounts"
 	"github.com/pleiad/pleiad/internal/kind/kubeobjects"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/restic"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/restic"
 )
 
 // This file saves what a node reads: the volumes of a cluster.

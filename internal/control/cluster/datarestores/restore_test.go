@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob/s3test"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/repositories"
@@ -20,6 +19,7 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/blob/s3test"
 )
 
 // lab has a running VM with an ephemeral and a persistent disk. A simulated disk holds the number of starts that it has seen.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/base/undo"
@@ -15,8 +16,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/placement"
-	"github.com/pleiad/pleiad/internal/retry"
+	"github.com/pleiad/pleiad/internal/rules/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

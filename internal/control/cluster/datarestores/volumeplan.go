@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/mounts"
 	"github.com/pleiad/pleiad/internal/kind/kubeobjects"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob"
+	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/retry"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/blob"
 )
 
 // keptFor is how long a file stays after its upload or its last use, so that an import can follow its rehearsal.

@@ -14,14 +14,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/addon"
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

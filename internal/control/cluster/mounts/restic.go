@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/restic"
+	"github.com/pleiad/pleiad/internal/store/restic"
 )
 
 var (

@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/pleiad/pleiad/internal/base/logtext"
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/logtext"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/logtext"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/logtext"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/call"
 )

@@ -3,10 +3,10 @@ package nodeaccess
 import (
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/base/mask"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/mask"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
-	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/health"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

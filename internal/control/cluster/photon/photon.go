@@ -15,7 +15,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/setup"
+	"github.com/pleiad/pleiad/internal/rules/setup"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -7,12 +7,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/clusterrule"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/clusterrule"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -10,9 +10,9 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/observer"
-	"github.com/pleiad/pleiad/internal/health"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/health"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/throttle"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/throttle"
 )
 
 const (

@@ -5,11 +5,11 @@ import (
 	"net"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/auth/passwordcheck"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/passwordcheck"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

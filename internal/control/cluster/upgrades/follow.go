@@ -11,7 +11,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/input/window"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/operation"
+	"github.com/pleiad/pleiad/internal/rules/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

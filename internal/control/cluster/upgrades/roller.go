@@ -14,7 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/operation"
+	"github.com/pleiad/pleiad/internal/rules/operation"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/placement"
+	"github.com/pleiad/pleiad/internal/rules/placement"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -22,9 +22,9 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/webhook"
 	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/internal/store/storetest"
-	"github.com/pleiad/pleiad/internal/webhook"
 )
 
 // bench is a Sender with its own DNS.

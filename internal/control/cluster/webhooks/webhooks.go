@@ -13,8 +13,8 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/webhook"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/webhook"
 )
 
 // MaxPerScope is how many webhooks a cluster, a project and the system can each have.

@@ -13,7 +13,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/mask"
+	"github.com/pleiad/pleiad/internal/base/mask"
 	"github.com/pleiad/pleiad/internal/model"
 )
 

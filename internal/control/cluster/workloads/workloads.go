@@ -12,12 +12,12 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/base/logtext"
+	"github.com/pleiad/pleiad/internal/base/mask"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubesettings"
-	"github.com/pleiad/pleiad/internal/logtext"
-	"github.com/pleiad/pleiad/internal/mask"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )

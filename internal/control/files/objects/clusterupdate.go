@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/kind"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // clusterUpdate chooses the next operation on a cluster that differs from its document.

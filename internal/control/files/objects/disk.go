@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // Selection chooses objects. Empty fields choose all.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/webhook"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/webhook"
 )
 
 const systemPath = "/deployments/" + deployment.ID

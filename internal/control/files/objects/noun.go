@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

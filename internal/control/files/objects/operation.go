@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // Operation is a step of a plan, with the means to take it: a request, an upload, or a task to wait for.

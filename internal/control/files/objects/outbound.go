@@ -4,8 +4,8 @@ import (
 	"maps"
 
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // egressUpdate returns the request that replaces all settings. JSON would turn a nil list or map into null,

@@ -3,11 +3,11 @@ package objects
 import (
 	"maps"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/input"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

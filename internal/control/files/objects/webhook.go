@@ -2,10 +2,10 @@ package objects
 
 import (
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/webhook"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/webhook"
 )
 
 func init() {

@@ -12,10 +12,10 @@ import (
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/images"
-	"github.com/pleiad/pleiad/internal/imagefile"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 

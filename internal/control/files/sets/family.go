@@ -6,8 +6,8 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/applied"
 	"github.com/pleiad/pleiad/internal/control/files/objects"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
 )
 
 // family decides which of the records with a set's name belong to the files of a plan. Two tenants may choose the

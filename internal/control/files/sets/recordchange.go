@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/pleiad/pleiad/internal/control/base/applied"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 )
 
 // adopts reports whether an existing object becomes one that the set has created. That lets --prune delete it,

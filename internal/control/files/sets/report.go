@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/control/files/objects"
-	"github.com/pleiad/pleiad/internal/manifest"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/manifest"
+	"github.com/pleiad/pleiad/internal/rules/policy"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

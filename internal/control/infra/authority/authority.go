@@ -10,10 +10,10 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store/backup"
+	"github.com/pleiad/pleiad/internal/store/blob"
 )
 
 const (

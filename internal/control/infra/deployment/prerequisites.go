@@ -8,7 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/subnets"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/setup"
+	"github.com/pleiad/pleiad/internal/rules/setup"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/auth/passwordcheck"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/tenant/tenancy"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/passwordcheck"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
+	"github.com/pleiad/pleiad/internal/rules/webhook"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/webhook"
 )
 
 // ID is the id of the one deployment.

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/addon"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/input/sources"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

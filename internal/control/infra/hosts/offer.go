@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/setup"
+	"github.com/pleiad/pleiad/internal/rules/setup"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

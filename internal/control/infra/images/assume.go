@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 // AssumeUploaded records an image as if its file had been uploaded. It is for a fork of the store.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/deployment"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
-	"github.com/pleiad/pleiad/internal/imagefile"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store/imagefile"
 )
 
 // review finds the unusable files among those that earlier releases accepted. It works in the

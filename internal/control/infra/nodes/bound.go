@@ -3,7 +3,7 @@ package nodes
 import (
 	"slices"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // Limits of the parts of a report that package plan does not limit. docs/reference/limits.md lists them.

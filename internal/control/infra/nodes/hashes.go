@@ -3,7 +3,7 @@ package nodes
 import (
 	"sync"
 
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
 // planHashes has the hash of each node's plan, which every long poll needs. The zero value is ready.

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/plan"
+	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -15,12 +15,12 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/restic"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/blob"
+	"github.com/pleiad/pleiad/internal/store/restic"
 )
 
 // Repository is the record of a folder with backups.

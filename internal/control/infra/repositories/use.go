@@ -6,12 +6,12 @@ import (
 	"errors"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/blob"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/restic"
 	"github.com/pleiad/pleiad/internal/store"
+	"github.com/pleiad/pleiad/internal/store/blob"
+	"github.com/pleiad/pleiad/internal/store/restic"
 )
 
 // recordTimeout limits the record of a session's outcome, which must also be made if its job is canceled.

@@ -3,8 +3,8 @@ package accounts
 import (
 	"time"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/crypto/argon2"
 
+	"github.com/pleiad/pleiad/internal/base/throttle"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/throttle"
 )
 
 // The Argon2id parameters are those that OWASP recommends.

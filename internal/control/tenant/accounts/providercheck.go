@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pleiad/pleiad/internal/idp"
+	"github.com/pleiad/pleiad/internal/auth/idp"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

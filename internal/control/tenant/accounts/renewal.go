@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/idp"
+	"github.com/pleiad/pleiad/internal/auth/idp"
+	"github.com/pleiad/pleiad/internal/base/throttle"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/throttle"
 )
 
 const (

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/pleiad/pleiad/internal/idp"
+	"github.com/pleiad/pleiad/internal/auth/idp"
+	"github.com/pleiad/pleiad/internal/auth/pki"
+	"github.com/pleiad/pleiad/internal/base/throttle"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/pki"
-	"github.com/pleiad/pleiad/internal/policy"
+	"github.com/pleiad/pleiad/internal/rules/policy"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/throttle"
 )
 
 const (

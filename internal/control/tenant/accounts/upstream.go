@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/auth/idp"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
-	"github.com/pleiad/pleiad/internal/idp"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/quota"
+	"github.com/pleiad/pleiad/internal/rules/quota"
 	"github.com/pleiad/pleiad/internal/store"
 )
 

@@ -20,7 +20,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/pleiad/pleiad/internal/devbox/process"
+	"github.com/pleiad/pleiad/internal/base/process"
 )
 
 //go:embed init.sh

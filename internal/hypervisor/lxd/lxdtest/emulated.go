@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdhost"
 )
 
 // emulation has scripts that run in place of programs, whose path they find in $real. They

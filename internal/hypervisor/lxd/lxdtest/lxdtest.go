@@ -23,7 +23,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/pleiad/pleiad/internal/devbox/lxdhost"
+	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdhost"
 	"github.com/pleiad/pleiad/internal/testutil/porttest"
 	"github.com/pleiad/pleiad/internal/testutil/programtest"
 )

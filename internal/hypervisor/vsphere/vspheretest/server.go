@@ -31,9 +31,9 @@ import (
 	"github.com/vmware/govmomi/vim25/soap"
 	"github.com/vmware/govmomi/vim25/types"
 
+	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
-	"github.com/pleiad/pleiad/internal/pki"
 )
 
 // Accounts. Both have the same password.
