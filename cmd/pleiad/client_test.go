@@ -26,7 +26,7 @@ var clientPackages = []string{
 
 // clientModules are the other modules that it may link.
 var clientModules = []string{
-	"github.com/go-jose/go-jose/v4", "github.com/golang-jwt/jwt/v5", "github.com/google/uuid",
+	"github.com/go-jose/go-jose/v4", "github.com/google/uuid",
 	"github.com/inconshreveable/mousetrap", "github.com/klauspost/compress", "github.com/lima-vm/go-qcow2reader",
 	"github.com/spf13/cobra", "github.com/spf13/pflag", "go.yaml.in/yaml/v2", "go.yaml.in/yaml/v3", "golang.org/x/mod",
 	"golang.org/x/oauth2", "golang.org/x/sys", "golang.org/x/term", "golang.org/x/text", "sigs.k8s.io/yaml",

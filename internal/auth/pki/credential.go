@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
-	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -41,9 +40,9 @@ func IssueCredential(v kind.View, a kind.Access) (c model.ClusterCredential, err
 			return c, err
 		}
 		c.ID = rand.Text()
-		c.Token, err = jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{
+		c.Token, err = sign(key, map[string]any{
 			"iss": a.Issuer, "aud": v.Cluster.ID, "sub": a.Name, "groups": a.Groups, "jti": c.ID, "iat": v.Now / 1000, "exp": c.ExpiresTime / 1000,
-		}).SignedString(key)
+		})
 		return c, err
 	}
 	key, err := newKey()

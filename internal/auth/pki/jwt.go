@@ -6,12 +6,14 @@ import (
 	"crypto/hkdf"
 	"crypto/sha256"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"time"
 
-	"github.com/golang-jwt/jwt/v5"
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
 )
 
 // Audiences of tokens. A token is valid for one audience only.
@@ -48,9 +50,8 @@ type Claims struct {
 
 // Tokens signs and verifies tokens with one key.
 type Tokens struct {
-	key    *ecdsa.PrivateKey
-	now    func() time.Time
-	parser *jwt.Parser
+	key *ecdsa.PrivateKey
+	now func() time.Time
 }
 
 // NewTokens returns Tokens for a PEM private key. now returns the current time.
@@ -59,7 +60,7 @@ func NewTokens(key []byte, now func() time.Time) (*Tokens, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tokensOf(private, now), nil
+	return &Tokens{private, now}, nil
 }
 
 // DeriveTokens returns Tokens whose key depends only on a secret, so that it needs no storage.
@@ -72,17 +73,15 @@ func DeriveTokens(secret []byte, now func() time.Time) (*Tokens, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tokensOf(private, now), nil
+	return &Tokens{private, now}, nil
 }
 
-func tokensOf(private *ecdsa.PrivateKey, now func() time.Time) *Tokens {
-	parser := jwt.NewParser(
-		jwt.WithValidMethods([]string{jwt.SigningMethodES256.Alg()}),
-		jwt.WithExpirationRequired(),
-		jwt.WithTimeFunc(now),
-		jwt.WithStrictDecoding(),
-	)
-	return &Tokens{private, now, parser}
+func sign(key *ecdsa.PrivateKey, claims any) (string, error) {
+	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, new(jose.SignerOptions).WithType("JWT"))
+	if err != nil {
+		return "", err
+	}
+	return jwt.Signed(signer).Claims(claims).Serialize()
 }
 
 // Sign creates a token. All claims must be set.
@@ -90,13 +89,13 @@ func (t *Tokens) Sign(c Claims) (string, error) {
 	if c.Subject == "" || c.Audience == "" || c.ID == "" || c.Expires.IsZero() {
 		return "", errors.New("sign token: subject, audience, id and expiry must all be set")
 	}
-	token, err := jwt.NewWithClaims(jwt.SigningMethodES256, jwt.RegisteredClaims{
-		Subject:   c.Subject,
-		Audience:  jwt.ClaimStrings{c.Audience},
-		ID:        c.ID,
-		IssuedAt:  jwt.NewNumericDate(t.now()),
-		ExpiresAt: jwt.NewNumericDate(c.Expires),
-	}).SignedString(t.key)
+	token, err := sign(t.key, jwt.Claims{
+		Subject:  c.Subject,
+		Audience: jwt.Audience{c.Audience},
+		ID:       c.ID,
+		IssuedAt: jwt.NewNumericDate(t.now()),
+		Expiry:   jwt.NewNumericDate(c.Expires),
+	})
 	if err != nil {
 		return "", fmt.Errorf("sign token: %w", err)
 	}
@@ -123,31 +122,50 @@ func (t *Tokens) VerifyIgnoringExpiry(token, audience string) (Claims, error) {
 }
 
 func (t *Tokens) verify(token, audience string, ignoreExpiry bool) (Claims, error) {
-	if len(token) > tokenLimit {
+	payload, err := t.payloadOf(token)
+	if err != nil {
+		return Claims{}, err
+	}
+
+	var c jwt.Claims
+	if json.Unmarshal(payload, &c) != nil || c.Subject == "" || c.ID == "" || c.Expiry == nil || len(c.Audience) != 1 {
 		return Claims{}, ErrTokenMalformed
 	}
-	var c jwt.RegisteredClaims
-	_, err := t.parser.ParseWithClaims(token, &c, func(*jwt.Token) (any, error) { return &t.key.PublicKey, nil })
+
+	now := t.now()
 	switch {
-	case err == nil, errors.Is(err, jwt.ErrTokenInvalidClaims):
-		// The signature is valid, so the claims below show what is wrong.
-	case errors.Is(err, jwt.ErrTokenMalformed):
-		return Claims{}, ErrTokenMalformed
-	default:
-		return Claims{}, ErrTokenSignature
-	}
-	if c.Subject == "" || c.ID == "" || c.ExpiresAt == nil || len(c.Audience) != 1 {
-		return Claims{}, ErrTokenMalformed
-	}
-	if c.Audience[0] != audience {
+	case c.Audience[0] != audience:
 		return Claims{}, ErrTokenAudience
-	}
-	expired := errors.Is(err, jwt.ErrTokenExpired)
-	if expired && !ignoreExpiry {
+	case !ignoreExpiry && !now.Before(c.Expiry.Time()):
 		return Claims{}, ErrTokenExpired
-	}
-	if err != nil && !expired {
+	case c.NotBefore != nil && now.Before(c.NotBefore.Time()):
 		return Claims{}, ErrTokenMalformed
 	}
-	return Claims{Subject: c.Subject, Audience: audience, ID: c.ID, Expires: c.ExpiresAt.Time}, nil
+	return Claims{Subject: c.Subject, Audience: audience, ID: c.ID, Expires: c.Expiry.Time()}, nil
+}
+
+// payloadOf checks the form and the signature of a token.
+func (t *Tokens) payloadOf(token string) ([]byte, error) {
+	if len(token) > tokenLimit {
+		return nil, ErrTokenMalformed
+	}
+
+	signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.ES256})
+	if _, isOtherAlgorithm := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); isOtherAlgorithm {
+		return nil, ErrTokenSignature
+	}
+	if err != nil {
+		return nil, ErrTokenMalformed
+	}
+
+	payload, err := signed.Verify(&t.key.PublicKey)
+	if err != nil {
+		return nil, ErrTokenSignature
+	}
+
+	// The library skips line breaks and unused bits, which would give one token many spellings.
+	if written, err := signed.CompactSerialize(); err != nil || written != token {
+		return nil, ErrTokenMalformed
+	}
+	return payload, nil
 }

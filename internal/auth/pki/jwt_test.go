@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/golang-jwt/jwt/v5"
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
 )
 
 func tokens(t testing.TB, clock func() time.Time) (*Tokens, KeyPair) {
@@ -42,35 +43,36 @@ func TestTokens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	registered := jwt.RegisteredClaims{Subject: "admin", Audience: jwt.ClaimStrings{AudienceUser}, ID: "1", ExpiresAt: jwt.NewNumericDate(now.Add(time.Hour))}
-	none, err := jwt.NewWithClaims(jwt.SigningMethodNone, registered).SignedString(jwt.UnsafeAllowNoneSignatureType)
-	if err != nil {
-		t.Fatal(err)
-	}
+	registered := jwt.Claims{Subject: "admin", Audience: jwt.Audience{AudienceUser}, ID: "1", Expiry: jwt.NewNumericDate(now.Add(time.Hour))}
 	// A known attack uses the public key, which is not secret, as an HMAC secret.
 	public, err := x509.MarshalPKIXPublicKey(&tk.key.PublicKey)
 	if err != nil {
 		t.Fatal(err)
 	}
 	hmac := func(secret []byte) string {
-		s, err := jwt.NewWithClaims(jwt.SigningMethodHS256, registered).SignedString(secret)
+		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: secret}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := jwt.Signed(signer).Claims(registered).Serialize()
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s
 	}
-	ours := func(c jwt.Claims) string {
-		s, err := jwt.NewWithClaims(jwt.SigningMethodES256, c).SignedString(tk.key)
+	ours := func(c any) string {
+		s, err := sign(tk.key, c)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s
 	}
 	part := strings.Split(token, ".")
+	none := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." + strings.Split(ours(registered), ".")[1] + "."
 	changed := base64.RawURLEncoding.EncodeToString([]byte(`{"sub":"vm-2","aud":["pleiad-node"],"jti":"once","exp":9999999999}`))
 	noExpiry, twoAudiences, notYet := registered, registered, registered
-	noExpiry.ExpiresAt = nil
-	twoAudiences.Audience = jwt.ClaimStrings{AudienceUser, AudienceNode}
+	noExpiry.Expiry = nil
+	twoAudiences.Audience = jwt.Audience{AudienceUser, AudienceNode}
 	notYet.NotBefore = jwt.NewNumericDate(now.Add(time.Hour))
 	for name, c := range map[string]struct {
 		token, audience string
@@ -81,6 +83,7 @@ func TestTokens(t *testing.T) {
 		"text":                {"not a token", AudienceNode, now, ErrTokenMalformed},
 		"two parts":           {part[0] + "." + part[1], AudienceNode, now, ErrTokenMalformed},
 		"not base64":          {part[0] + ".%%%." + part[2], AudienceNode, now, ErrTokenMalformed},
+		"line break":          {token + "\n", AudienceNode, now, ErrTokenMalformed},
 		"too long":            {strings.Repeat("a", tokenLimit+1), AudienceNode, now, ErrTokenMalformed},
 		"changed":             {part[0] + "." + changed + "." + part[2], AudienceNode, now, ErrTokenSignature},
 		"no signature":        {part[0] + "." + part[1] + ".", AudienceNode, now, ErrTokenSignature},
@@ -96,7 +99,7 @@ func TestTokens(t *testing.T) {
 		"no expiry":           {ours(noExpiry), AudienceUser, now, ErrTokenMalformed},
 		"two audiences":       {ours(twoAudiences), AudienceUser, now, ErrTokenMalformed},
 		"not yet valid":       {ours(notYet), AudienceUser, now, ErrTokenMalformed},
-		"no claims":           {ours(jwt.MapClaims{}), AudienceUser, now, ErrTokenMalformed},
+		"no claims":           {ours(jwt.Claims{}), AudienceUser, now, ErrTokenMalformed},
 	} {
 		clock = c.at
 		if got, err := tk.Verify(c.token, c.audience); !errors.Is(err, c.want) || got != (Claims{}) {
@@ -104,6 +107,10 @@ func TestTokens(t *testing.T) {
 		}
 	}
 	clock = now.Add(time.Hour - time.Second)
+	asOfV060 := map[string]any{"sub": "vm-1", "aud": []string{AudienceNode}, "jti": "once", "exp": claims.Expires.Unix()}
+	if _, err := tk.Verify(ours(asOfV060), AudienceNode); err != nil {
+		t.Errorf("a list of one audience: %v", err)
+	}
 	if _, err := tk.Verify(token, AudienceNode); err != nil {
 		t.Errorf("a second before the expiry: %v", err)
 	}
