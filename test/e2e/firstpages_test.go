@@ -13,7 +13,7 @@ import (
 // shellInRoot starts bash in a root file system that also has the devbox's directory and pleiad. The mounts end with it.
 const shellInRoot = `root=$1 && mkdir -p "$root$TOUR_DEVBOX" "$root/bin" && cp "$2" "$root/bin/pleiad" &&
   mount --rbind /dev "$root/dev" && mount -t proc proc "$root/proc" && mount --bind "$TOUR_DEVBOX" "$root$TOUR_DEVBOX" &&
-  exec env -i PATH=/usr/local/bin:/usr/bin:/usr/sbin:/bin HOME=/root LANG=C.UTF-8 TOUR_DEVBOX="$TOUR_DEVBOX" chroot "$root" bash --norc -o pipefail`
+  exec env -i PATH=/usr/local/bin:/usr/bin:/usr/sbin:/bin:/opt/spark/bin HOME=/root LANG=C.UTF-8 TOUR_DEVBOX="$TOUR_DEVBOX" chroot "$root" bash --norc -o pipefail`
 
 // TestFirstPages runs the first commands on each kind's page of the manual, and the README's transcript.
 // The clients, such as psql, are those of the kind's image.
@@ -27,6 +27,8 @@ func TestFirstPages(t *testing.T) {
 			sh := newTourShell(t, b, 15*time.Minute,
 				"unshare", "--mount", "--pid", "--kill-child", "sh", "-c", shellInRoot, "sh", k.client.root, b.pleiad)
 
+			// This machine has several addresses, so Spark's page asks for this one.
+			sh.follow(t, tourStep{command: "export SPARK_LOCAL_IP=" + b.address.Addr().String()})
 			for _, step := range firstCommands(t, "../../docs/use/"+name+".md") {
 				sh.follow(t, step)
 			}
