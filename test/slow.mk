@@ -160,7 +160,7 @@ test-kinds: core-image kind-images ## take a cluster of each folder in KINDS thr
 
 .PHONY: test-kind-try
 test-kind-try: ## mend a kind with "kind try", and take the examples of "kind init" through their lives
-	$(MAKE) --no-print-directory test-kinds KINDS='$(wildcard internal/cli/examplekinds/*)' RUN='$(or $(RUN),TestKindTry|TestKinds\b)'
+	$(MAKE) --no-print-directory test-kinds KINDS='$(wildcard internal/cli/kindcmd/examplekinds/*)' RUN='$(or $(RUN),TestKindTry|TestKinds\b)'
 
 .PHONY: test-ageing
 test-ageing: ## repeat the periodic jobs of Kubernetes and of each folder in KINDS, ROUNDS (200) times; nothing may grow

@@ -98,7 +98,7 @@ targets:
         with: {RUN: TestApplicationNeeds}
       - name: imports
         minutes: 8
-        paths: kinds/{postgresql,valkey}/ internal/control/cluster/imports/ internal/cli/clusterimport.go test/e2e/imports_
+        paths: kinds/{postgresql,valkey}/ internal/control/cluster/imports/ internal/cli/clustercmd/clusterimport.go test/e2e/imports_
         with: {RUN: TestImports}
       - name: restore-tests
         minutes: 20
@@ -461,7 +461,7 @@ targets:
     shows: "`kind try` mends a kind, and the examples of `kind init` pass the conformance test"
     protects: features
     days: 60
-    paths: +folder internal/cli/{kindtr,examplekinds/}
+    paths: +folder internal/cli/kindcmd/{kindtr,examplekinds/}
     maySkip: /restore$
     parts:
       - {name: try, minutes: 8, paths: test/e2e/kindtry_, with: {RUN: TestKindTry}}

@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/pleiad/pleiad/internal/cli"
 	"github.com/pleiad/pleiad/internal/cli/convert"
+	"github.com/pleiad/pleiad/internal/cli/systemcmd"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
@@ -96,7 +96,7 @@ see "pleiad orphan list". A backup contains no image files; upload them again.`,
 
 // backupSource has the flags for a backup in a bucket.
 type backupSource struct {
-	bucket cli.BucketFlags
+	bucket systemcmd.BucketFlags
 	until  string
 }
 

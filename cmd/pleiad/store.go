@@ -14,14 +14,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/pleiad/pleiad/internal/base/version"
-	"github.com/pleiad/pleiad/internal/cli"
+	"github.com/pleiad/pleiad/internal/cli/kit"
 	"github.com/pleiad/pleiad/internal/cli/privatefile"
 	"github.com/pleiad/pleiad/internal/server"
 	"github.com/pleiad/pleiad/internal/store"
 )
 
 func storeCommand() *cobra.Command {
-	c := cli.Group("store", "Manage a server's store without logging in", storeStatusCommand(), storeReclaimCommand(), storeBackupCommand())
+	c := kit.GroupCommand("store", "Manage a server's store without logging in", storeStatusCommand(), storeReclaimCommand(), storeBackupCommand())
 	c.Long = `Manage a server's store without logging in. These commands run on a server's machine, read its
 settings, and work while the store is full. With an embedded etcd, stop the server first.`
 	return c

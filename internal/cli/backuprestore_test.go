@@ -5,23 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/model"
 )
-
-func TestPeriodsFollowTheLogs(t *testing.T) {
-	backup := func(log string, from, until int64) types.ClusterBackup {
-		return types.ClusterBackup{State: types.StateReady, LogID: log, ReceivedTime: from, RecoverableUntil: until}
-	}
-	all := []types.ClusterBackup{
-		backup("a", 10, 0), backup("a", 20, 30), backup("a", 30, 35), backup("b", 40, 55), backup("b", 60, 60),
-		{State: types.StateCreating, ReceivedTime: 70},
-	}
-	want := []period{{From: 20, Until: 35}, {From: 40, Until: 55}, {From: 60, Until: 60}}
-	if got := periodsOf(all); !slices.Equal(got, want) {
-		t.Errorf("got the periods %v, want %v", got, want)
-	}
-}
 
 func TestCopyOmitsWhatEmptyFlagsTurnOff(t *testing.T) {
 	server := newTestServer(t)

@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/yaml"
 
+	"github.com/pleiad/pleiad/internal/cli/clustercmd"
+	"github.com/pleiad/pleiad/internal/cli/kit"
 	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -48,7 +50,8 @@ func TestSettingAnotherTargetForgetsTheToken(t *testing.T) {
 		t.Errorf("setting the same target changed the context to %+v", got)
 	}
 	c.mustRun("", "target", "set", second.url, "--fingerprint", second.fingerprint)
-	if got, want := c.config(), (config{Login: serverlogin.Login{Target: second.url, Fingerprint: second.fingerprint}}); !reflect.DeepEqual(got, want) {
+	want := kit.Config{Login: serverlogin.Login{Target: second.url, Fingerprint: second.fingerprint}}
+	if got := c.config(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got context %+v, want %+v", got, want)
 	}
 }
@@ -58,7 +61,7 @@ func TestAnotherCertificateIsRefused(t *testing.T) {
 	c := loggedIn(t, server)
 	changed := c.config()
 	changed.Fingerprint = other.fingerprint
-	if err := changed.save(c.configPath()); err != nil {
+	if err := changed.Save(c.configPath()); err != nil {
 		t.Fatal(err)
 	}
 	stdout, stderr, code := c.run("", "tenant", "list")
@@ -186,7 +189,7 @@ func TestClusterShowIsOneDocument(t *testing.T) {
 		"yaml": func(b []byte, v any) error { return yaml.Unmarshal(b, v) },
 	} {
 		stdout := c.mustRun("", "cluster", "show", "demo", "-o", output)
-		var got shownCluster
+		var got clustercmd.ShownCluster
 		if err := decode([]byte(stdout), &got); err != nil {
 			t.Fatalf("%s: %v in %s", output, err, stdout)
 		}
@@ -259,7 +262,7 @@ func TestDockerEnv(t *testing.T) {
 	}
 	other := filepath.Join(c.home, "it's here")
 	stdout = c.mustRun("", "-o", "json", "cluster", "docker-env", id, "--dir", other)
-	var env dockerEnv
+	var env clustercmd.DockerEnv
 	if json.Unmarshal([]byte(stdout), &env) != nil || env.CertPath != other {
 		t.Errorf("got %s, want the path %s", stdout, other)
 	}
@@ -380,7 +383,7 @@ func TestHostNames(t *testing.T) {
 func TestExtraCommands(t *testing.T) {
 	var out, errs strings.Builder
 	ran := false
-	extra := &cobra.Command{Use: "server", Args: args(0, 0), RunE: func(*cobra.Command, []string) error { ran = true; return nil }}
+	extra := &cobra.Command{Use: "server", Args: kit.Args(0, 0), RunE: func(*cobra.Command, []string) error { ran = true; return nil }}
 	if code := Run(t.Context(), Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs}, []string{"server"}, extra); code != ExitOK || !ran {
 		t.Errorf("got exit %d, want %d: %s", code, ExitOK, errs.String())
 	}

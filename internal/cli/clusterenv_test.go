@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/cli/clustercmd"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -38,7 +39,7 @@ func TestEnvSetsUpAShell(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 
-	var shown shownEnv
+	var shown clustercmd.ShownEnv
 	if err := json.Unmarshal([]byte(c.mustRun("", "-o", "json", "cluster", "env", "jobs")), &shown); err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +59,7 @@ func TestEnvSetsUpAShell(t *testing.T) {
 
 func TestEnvGivesKubectlAKubeconfigThatRenewsItself(t *testing.T) {
 	c := loggedIn(t, newTestServer(t))
-	var shown shownEnv
+	var shown clustercmd.ShownEnv
 	if err := json.Unmarshal([]byte(c.mustRun("", "-o", "json", "cluster", "env", "demo")), &shown); err != nil {
 		t.Fatal(err)
 	}
@@ -124,14 +125,5 @@ func TestDockerEnvRefusesOtherTypes(t *testing.T) {
 	c := withCredential(t, model.ClusterCredential{Environment: &model.ClientEnvironment{}})
 	if _, stderr, code := c.run("", "cluster", "docker-env", "jobs"); code != ExitUsage || !strings.Contains(stderr, "pleiad cluster env jobs") {
 		t.Errorf("got exit %d and %q, want a usage error that names \"cluster env\"", code, stderr)
-	}
-}
-
-func TestEnvHint(t *testing.T) {
-	got := envHint("eval it", "batch status", 1_800_000_000_000)
-	for _, want := range []string{"  eval it\n", "  batch status\n", "expires at 2027-01-15 08:00:00 UTC"} {
-		if !strings.Contains(got, want) {
-			t.Errorf("got %q, want %q in it", got, want)
-		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/clustercmd"
 	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -34,7 +35,7 @@ func TestCreateSendsOnlyWhatTheUserChose(t *testing.T) {
 
 func TestWarmPoolKeepsTheCountsOfItsType(t *testing.T) {
 	spec := types.ClusterCreateSpec{RoleCounts: map[string]int{"agent": 4, "cron": 1}}
-	(&shapeFlags{kind: convert.To[*types.ClusterKind](batchKind)}).pinCounts(&spec)
+	(&clustercmd.ShapeFlags{Kind: convert.To[*types.ClusterKind](batchKind)}).PinCounts(&spec)
 	if *spec.ControlPlaneCount != 3 || *spec.WorkerCount != 4 || len(spec.RoleCounts) != 1 {
 		t.Errorf("got %d+%d and %v, want 3+4 and only cron", *spec.ControlPlaneCount, *spec.WorkerCount, spec.RoleCounts)
 	}
@@ -65,20 +66,6 @@ func TestCommandsWorkWithAServerThatDescribesNoTypes(t *testing.T) {
 	} {
 		if stdout, stderr, code := c.run("", strings.Fields(test.line)...); code != test.code || !strings.Contains(stdout+stderr, test.want) {
 			t.Errorf("%s: got exit %d, %q and %q; want exit %d and %q", test.line, code, stdout, stderr, test.code, test.want)
-		}
-	}
-}
-
-func TestStepTitle(t *testing.T) {
-	for operation, want := range map[string]string{
-		"CREATE_MY_KIND_CLUSTER_SETUP_MASTER":  "Start the control plane",
-		"CREATE_MESOS_CLUSTER_SETUP_ZOOKEEPER": "Start zookeeper",
-		"RESIZE_VALKEY_CLUSTER_REMOVE_NODES":   "Drain and remove the nodes",
-		"CREATE_VM":                            "Create VM",
-		"":                                     "",
-	} {
-		if got := stepTitle(types.Entity{}, operation); got != want {
-			t.Errorf("%s: got %q, want %q", operation, got, want)
 		}
 	}
 }

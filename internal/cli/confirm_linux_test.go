@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -28,13 +27,5 @@ func TestJSONIsNoAnswer(t *testing.T) {
 
 	if _, stderr, code := c.run("", "cluster", "delete", "demo", "--delete-volumes", "-o", "json"); code != ExitOK || !strings.Contains(stderr, warning) {
 		t.Errorf("got exit %d and %q without a terminal, want a warning", code, stderr)
-	}
-}
-
-func TestJSONForAPersonAsksBeforeAnyDeletion(t *testing.T) {
-	terminal := ttytest.With(t, "n")
-	p := &prompter{in: terminal, out: terminal, stdout: terminal, structured: true}
-	if err := p.confirmDeletion("delete disk data"); !errors.Is(err, errCancelled) {
-		t.Errorf("got %v, want the answer no", err)
 	}
 }

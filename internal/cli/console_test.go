@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/cli/kit"
 	"github.com/pleiad/pleiad/internal/cli/serverlogin"
 )
 
@@ -28,8 +29,11 @@ func newConsole(t *testing.T) *console {
 func loggedIn(t *testing.T, s *testServer) *console {
 	t.Helper()
 	c := newConsole(t)
-	context := config{Login: serverlogin.Login{Target: s.url, Fingerprint: s.fingerprint, Token: testToken}, Tenant: &ref{tenantID, "acme"}, Project: &ref{projectID, "web"}}
-	if err := context.save(c.configPath()); err != nil {
+	context := kit.Config{
+		Login:  serverlogin.Login{Target: s.url, Fingerprint: s.fingerprint, Token: testToken},
+		Tenant: &kit.Ref{ID: tenantID, Name: "acme"}, Project: &kit.Ref{ID: projectID, Name: "web"},
+	}
+	if err := context.Save(c.configPath()); err != nil {
 		t.Fatal(err)
 	}
 	return c
@@ -66,9 +70,9 @@ func (c *console) runWith(stdin io.Reader, args ...string) (stdout, stderr strin
 }
 
 // config returns the content of the context file.
-func (c *console) config() config {
+func (c *console) config() kit.Config {
 	c.t.Helper()
-	loaded, err := loadConfig(c.configPath())
+	loaded, err := kit.LoadConfig(c.configPath())
 	if err != nil {
 		c.t.Fatal(err)
 	}

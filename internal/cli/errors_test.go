@@ -2,10 +2,9 @@ package cli
 
 import (
 	"encoding/json"
-	"strings"
 	"testing"
 
-	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/kit"
 )
 
 // TestRefusal checks that people get only the message and the action, and that JSON has the fields too.
@@ -14,7 +13,7 @@ func TestRefusal(t *testing.T) {
 	const line = "project create -n big -r gold -l 'vm.memory 64 GB'"
 
 	_, stderr, _ := c.run("", words(line+" -o json")...)
-	var d errorDocument
+	var d kit.ErrorDocument
 	if err := json.Unmarshal([]byte(stderr), &d); err != nil || d.Data["usage"] != "vm.memory, 16 GB" {
 		t.Fatalf("got %s, error %v; want a document with the usage in its data", stderr, err)
 	}
@@ -22,14 +21,5 @@ func TestRefusal(t *testing.T) {
 	want := "Error: " + d.Message + " (QuotaError)\nNext: " + d.Action + "\n"
 	if _, stderr, code := c.run("", words(line)...); code != ExitError || stderr != want {
 		t.Errorf("got exit %d and %q, want exit %d and %q", code, stderr, ExitError, want)
-	}
-}
-
-// The request id is the only way to find the cause of an internal error in the server's log.
-func TestInternalErrorShowsRequestID(t *testing.T) {
-	var out strings.Builder
-	(&errorDocument{Code: types.CodeInternalError, Message: "an internal error occurred", RequestID: "R2D2"}).write(&out)
-	if !strings.Contains(out.String(), "Request: R2D2\n") {
-		t.Errorf("got %q, want the request id", out.String())
 	}
 }

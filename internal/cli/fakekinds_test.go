@@ -6,7 +6,9 @@ import (
 	"sync"
 
 	"github.com/pleiad/pleiad/client/types"
+	"github.com/pleiad/pleiad/internal/cli/clustercmd"
 	"github.com/pleiad/pleiad/internal/cli/convert"
+	"github.com/pleiad/pleiad/internal/cli/nouns"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/model"
@@ -63,10 +65,10 @@ func (*fakeKinds) DescribeEnabled() ([]model.ClusterKind, error) {
 
 func (f *fakeKinds) Describe(c *model.Cluster) (model.ClusterKind, error) {
 	all, err := f.DescribeEnabled()
-	if k := kindNamed(convert.To[[]types.ClusterKind](all), string(c.Type)); k != nil {
+	if k := nouns.KindNamed(convert.To[[]types.ClusterKind](all), string(c.Type)); k != nil {
 		return convert.To[model.ClusterKind](k), err
 	}
-	return convert.To[model.ClusterKind](assumedKind(string(c.Type))), err
+	return convert.To[model.ClusterKind](clustercmd.AssumedKind(string(c.Type))), err
 }
 
 // hideRoutes lets an earlier server answer for the routes of types as for any unknown one.

@@ -8,6 +8,7 @@ import (
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/api"
 	"github.com/pleiad/pleiad/internal/cli/convert"
+	"github.com/pleiad/pleiad/internal/cli/kit"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -34,7 +35,9 @@ func (f *fakeTenants) SetTenantGroups(_ context.Context, _ string, groups []stri
 }
 
 func (f *fakeTenants) SetTenantQuota(_ context.Context, _, _ string, change func([]model.QuotaLineItem) []model.QuotaLineItem) (*model.Task, error) {
-	return doneTask("SET_TENANT_QUOTA "+quotaText(convert.To[[]types.QuotaLineItem](change([]model.QuotaLineItem{{Key: "vm", Value: 1, Unit: model.UnitCount}}))), "tenant", f.ids.next()), nil
+	return doneTask("SET_TENANT_QUOTA "+kit.QuotaText(
+		convert.To[[]types.QuotaLineItem](change([]model.QuotaLineItem{{Key: "vm", Value: 1, Unit: model.UnitCount}})),
+	), "tenant", f.ids.next()), nil
 }
 
 type fakeResourceTickets struct {

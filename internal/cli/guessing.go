@@ -10,13 +10,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/pleiad/pleiad/internal/cli/guess"
+	"github.com/pleiad/pleiad/internal/cli/kit"
 )
 
 // guessesFor returns what a user may mean by a command line that a command has refused before it did anything.
-func guessesFor(s *session, cmd *cobra.Command, args []string, err error) []guess.Guess {
-	_, isUnknown := errors.AsType[unknownCommandError](err)
+func guessesFor(s *kit.Session, cmd *cobra.Command, args []string, err error) []guess.Guess {
+	_, isUnknown := errors.AsType[kit.UnknownCommandError](err)
 	_, hasUnknownFlag := errors.AsType[*pflag.NotExistError](err)
-	if isUnknown || err != nil && !s.hasBegun && (hasUnknownFlag || hasSurplus(cmd)) {
+	if isUnknown || err != nil && !s.HasBegun && (hasUnknownFlag || hasSurplus(cmd)) {
 		return guess.For(cmd, args)
 	}
 	return nil
@@ -44,16 +45,16 @@ func mayRun(guesses []guess.Guess) bool {
 
 // noteOn tells people which command runs in place of theirs.
 func noteOn(g guess.Guess) string {
-	return fmt.Sprintf("Note: running \"%s\"%s\n", printable(g.String()), remarksOn(g))
+	return fmt.Sprintf("Note: running \"%s\"%s\n", kit.Printable(g.String()), remarksOn(g))
 }
 
 // withGuesses adds the next action to the error for a command line that does not work.
 func withGuesses(err error, guesses []guess.Guess) error {
 	switch {
 	case len(guesses) == 1:
-		return withAction(err, fmt.Sprintf("did you mean \"%s\"?%s", guesses[0], remarksOn(guesses[0])))
+		return kit.WithAction(err, fmt.Sprintf("did you mean \"%s\"?%s", guesses[0], remarksOn(guesses[0])))
 	case len(guesses) > 1:
-		return withAction(err, "did you mean one of these?\n"+joined(guesses, "\n", func(g guess.Guess) string {
+		return kit.WithAction(err, "did you mean one of these?\n"+kit.Joined(guesses, "\n", func(g guess.Guess) string {
 			return fmt.Sprintf("  %s\n      %s%s", g, g.Summary, remarksOn(g))
 		}))
 	}

@@ -9,14 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/pleiad/pleiad/internal/cli/kit"
 	"github.com/pleiad/pleiad/internal/input/flagvalue"
-)
-
-// Headings of flags in the help of every command. A command's additional headings come between the first two.
-const (
-	ownFlags    = "Flags"
-	scopeFlags  = "Tenant and project"
-	globalFlags = "Global flags"
 )
 
 // helpWidth is where the descriptions of flags wrap.
@@ -89,21 +83,21 @@ func flagSections(c *cobra.Command) []flagSection {
 	}
 	inherited := c.InheritedFlags()
 	addOwn := func(f *pflag.Flag) {
-		switch heading := f.Annotations[headingAnnotation]; {
+		switch heading := f.Annotations[kit.HeadingAnnotation]; {
 		case f.Hidden:
 		case !c.HasParent(), f.Name == "help", inherited.Lookup(f.Name) == f:
-			add(globalFlags, f)
+			add(kit.GlobalFlags, f)
 		case heading != nil:
 			add(heading[0], f)
 		default:
-			add(ownFlags, f)
+			add(kit.OwnFlags, f)
 		}
 	}
 	for _, set := range []*pflag.FlagSet{c.Flags(), c.PersistentFlags(), inherited} {
 		set.SortFlags = false
 		set.VisitAll(addOwn)
 	}
-	order := map[string]int{ownFlags: -1, scopeFlags: 1, globalFlags: 2}
+	order := map[string]int{kit.OwnFlags: -1, kit.ScopeFlags: 1, kit.GlobalFlags: 2}
 	slices.SortStableFunc(sections, func(a, b flagSection) int { return cmp.Compare(order[a.heading], order[b.heading]) })
 	return sections
 }

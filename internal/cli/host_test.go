@@ -9,8 +9,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/pleiad/pleiad/client/types"
-	"github.com/pleiad/pleiad/internal/cli/convert"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -76,17 +74,6 @@ func TestHostShow(t *testing.T) {
 		if !strings.Contains(got, want) {
 			t.Errorf("got\n%s\nwant %q", got, want)
 		}
-	}
-}
-
-func TestHostFileWithOneAddress(t *testing.T) {
-	specs, err := parseHostFile("hosts.yml", []byte(`hosts:
-- {address_ranges: h1, metadata: {cluster: east, networks: front}}
-- {address_ranges: h1, metadata: {cluster: west}}`))
-	east := types.Host{Address: "h1", Metadata: map[string]string{"cluster": "east"}}
-	settings := convert.To[[]types.HostSetting](mainframeSettings)
-	if err != nil || !describes(specs[0], east, settings) || describes(specs[1], east, settings) {
-		t.Errorf("got %+v, %v; want two hosts, of which only the first is registered", specs, err)
 	}
 }
 

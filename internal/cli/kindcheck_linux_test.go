@@ -20,7 +20,7 @@ func TestAllKindsInTheRepositoryPassTheCheck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range slices.Concat(shipped, examples, []string{"examplekinds/nats/", "examplekinds/etcd/"}) {
+	for _, file := range slices.Concat(shipped, examples, []string{"kindcmd/examplekinds/nats/", "kindcmd/examplekinds/etcd/"}) {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
 			t.Parallel()
 			if _, stderr, code := newConsole(t).run("", "kind", "check", filepath.Dir(file)); code != ExitOK || stderr != "" {

@@ -63,10 +63,10 @@ func TestCheckFindsPlantedMistakes(t *testing.T) {
 func TestCheckShowsRenderedFiles(t *testing.T) {
 	c := newConsole(t)
 	const file, want = "member/etc/default/etcd", "ETCD_NAME=demo-member-0\n"
-	if got := c.mustRun("", "kind", "check", "examplekinds/etcd", "--render", "-"); !strings.Contains(got, file+" <==\n"+want) {
+	if got := c.mustRun("", "kind", "check", "kindcmd/examplekinds/etcd", "--render", "-"); !strings.Contains(got, file+" <==\n"+want) {
 		t.Errorf("got %s, want %s with %s", got, file, want)
 	}
-	c.mustRun("", "kind", "check", "examplekinds/etcd", "--render", c.home)
+	c.mustRun("", "kind", "check", "kindcmd/examplekinds/etcd", "--render", c.home)
 	if got, err := os.ReadFile(filepath.Join(c.home, file)); !strings.HasPrefix(string(got), want) {
 		t.Errorf("got %s and %v, want %s", got, err, want)
 	}

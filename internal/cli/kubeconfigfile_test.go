@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/cli/clustercmd"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -17,7 +18,7 @@ func TestMergeNeverRedirectsAnotherClustersContext(t *testing.T) {
 		t.Helper()
 		c.mustRun("", "cluster", "kubeconfig", id, "--merge")
 		file, _, _ := strings.Cut(c.env["KUBECONFIG"], ":")
-		merged, err := readKubeconfig(file)
+		merged, err := clustercmd.ReadKubeconfig(file)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/cli/clustercmd"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -52,7 +52,7 @@ func TestMergesTakeTheLockOfKubectl(t *testing.T) {
 	lock := writeFile(t, file+".lock", "")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := lockKubeconfig(ctx, file); err == nil || !strings.Contains(err.Error(), lock) {
+	if _, err := clustercmd.LockKubeconfig(ctx, file); err == nil || !strings.Contains(err.Error(), lock) {
 		t.Errorf("got %v, want an error that names %s", err, lock)
 	}
 }
@@ -70,23 +70,6 @@ func TestDockerEnvForOtherShells(t *testing.T) {
 	}
 	if _, stderr, code := c.run("", "cluster", "docker-env", "swarm", "--shell", "csh"); code != ExitUsage || !strings.Contains(stderr, "powershell") {
 		t.Errorf("got exit %d and %q, want a usage error with the shells", code, stderr)
-	}
-}
-
-// TestShellIsTheParent runs the test's program again, from a shell with the name of another one.
-func TestShellIsTheParent(t *testing.T) {
-	if os.Getenv("PRINT_SHELL") != "" {
-		shell, err := newSession(Env{Getenv: os.Getenv}).shell("")
-		fmt.Println("shell", shell, err)
-		return
-	}
-	parent := filepath.Join(t.TempDir(), "pwsh")
-	if err := os.Symlink("/bin/sh", parent); err != nil {
-		t.Fatal(err)
-	}
-	got, err := exec.CommandContext(t.Context(), parent, "-c", `PRINT_SHELL=1 "$0" -test.run='^TestShellIsTheParent$'; true`, os.Args[0]).Output()
-	if err != nil || !strings.Contains(string(got), "shell powershell <nil>") {
-		t.Errorf("got %q, %v; want powershell", got, err)
 	}
 }
 

@@ -3,7 +3,6 @@ package cli
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -34,16 +33,6 @@ func TestNamesAndKeywordsInAnyCase(t *testing.T) {
 		stdout, stderr, code := c.run("", strings.Fields(step.line)...)
 		if code != step.code || !strings.Contains(stdout+stderr, step.want) {
 			t.Errorf("pleiad %s: got exit %d and %q, want exit %d and %q", step.line, code, stdout+stderr, step.code, step.want)
-		}
-	}
-}
-
-func TestSinceReadsWhatTheAuditLogPrints(t *testing.T) {
-	now := time.Date(2027, 1, 31, 8, 0, 0, 0, time.UTC)
-	const want = "2027-01-30T08:00:00Z"
-	for _, text := range []string{timeText(now.Add(-24 * time.Hour).UnixMilli()), "2027-01-30T08:00:00", "24h", "-24h", "1d"} {
-		if got, err := parseSince(text, now); got != want || err != nil {
-			t.Errorf("--since %s: got %s and %v, want %s", text, got, err, want)
 		}
 	}
 }

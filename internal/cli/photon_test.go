@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/pleiad/pleiad/internal/cli/kit"
 )
 
 // refusedCommands are the Photon commands that Pleiad does not support, by their first words.
@@ -90,7 +92,7 @@ func commandState(root *cobra.Command, name string, flags []string) (state, note
 			f := flagOf(c, strings.TrimLeft(spelling, "-"))
 			if f == nil {
 				without = append(without, "`"+spelling+"`")
-			} else if why := f.Annotations[refusedAnnotation]; why != nil {
+			} else if why := f.Annotations[kit.RefusedAnnotation]; why != nil {
 				refused[why[0]] = append(refused[why[0]], "`"+spelling+"`")
 			}
 		}

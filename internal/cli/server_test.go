@@ -89,7 +89,8 @@ func (s *memSource[T]) List(_ context.Context, q api.Query) ([]*T, error) {
 }
 
 func (s *memSource[T]) Count(context.Context) (int, error) { return len(s.items), nil }
-func (s *memSource[T]) Indexed(string) bool                { return false }
+
+func (s *memSource[T]) Indexed(string) bool { return false }
 
 func meta(id, name string) model.Meta { return model.Meta{ID: id, Name: name} }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/pleiad/pleiad/internal/cli/setupcmd"
 )
 
 func readFile(t *testing.T, path string) string {
@@ -68,7 +70,7 @@ func TestSetupFromFlags(t *testing.T) {
 	wantAll(t, c.mustRun("", "-n", "auth", "whoami"), "ada")
 	wantAll(t, readFile(t, filepath.Join(c.home, ".kube", "config")), "current-context: ada@first", "command: pleiad", first[0])
 
-	var again setupResult
+	var again setupcmd.SetupResult
 	if err := json.Unmarshal([]byte(c.mustRun("", "setup", "-o", "json")), &again); err != nil || again.ClusterID != first[0] {
 		t.Errorf("got %+v, %v; want cluster %s again", again, err, first[0])
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pleiad/pleiad/internal/cli/kit"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -47,21 +48,12 @@ func TestSecretsInAnotherEncoding(t *testing.T) {
 	}
 	c.mustRun("\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00\n\x00", "target", "login", "-u", "ada")
 
-	saved, err := loadConfig(c.configPath())
+	saved, err := kit.LoadConfig(c.configPath())
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.env["PLEIAD_TOKEN"] = "\ufeff" + saved.Token + "\r"
 	c.mustRun("", "cluster", "list")
-}
-
-func TestSeveralAnswersInUTF16(t *testing.T) {
-	p := &prompter{in: strings.NewReader("\xff\xfe\x0a\x4e\n\x00b\x00")} // the first letter contains the byte of a line break
-	for _, want := range []string{"上", "b"} {
-		if got, err := p.scanLine(); got != want || err != nil {
-			t.Errorf("got %q and %v, want %q", got, err, want)
-		}
-	}
 }
 
 func TestTrustBundleFiles(t *testing.T) {
@@ -99,7 +91,7 @@ func TestTargetSetReplacesADamagedContextFile(t *testing.T) {
 	for _, content := range []string{"", `{"target": "https://cut`} {
 		writeFile(t, c.configPath(), content)
 		c.mustRun("", "target", "set", server.url, "--fingerprint", server.fingerprint)
-		if got, err := loadConfig(c.configPath()); got.Target != server.url {
+		if got, err := kit.LoadConfig(c.configPath()); got.Target != server.url {
 			t.Errorf("%q: got target %q and %v, want %s", content, got.Target, err, server.url)
 		}
 	}

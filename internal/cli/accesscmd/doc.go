@@ -1,0 +1,2 @@
+// Package accesscmd has the commands for targets, logins, users, tokens and roles.
+package accesscmd

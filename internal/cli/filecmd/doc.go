@@ -1,0 +1,2 @@
+// Package filecmd has the commands apply, diff and export.
+package filecmd

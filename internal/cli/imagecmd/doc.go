@@ -1,0 +1,2 @@
+// Package imagecmd has the commands that build, upload and inspect images.
+package imagecmd

@@ -1,0 +1,2 @@
+// Package kindcmd has the commands that show, write, check and try kinds.
+package kindcmd

@@ -1,9 +1,0 @@
-//go:build !linux
-
-package cli
-
-import "github.com/pleiad/pleiad/internal/kind/simulation"
-
-func checkRecipe(string) (simulation.Stage, error) {
-	return simulation.Stage{Name: "recipe", Skipped: true, Result: "only the command line for Linux has the builder"}, nil
-}

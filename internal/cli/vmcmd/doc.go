@@ -1,0 +1,2 @@
+// Package vmcmd has the commands for VMs and disks.
+package vmcmd
