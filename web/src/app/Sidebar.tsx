@@ -8,7 +8,7 @@ import { t } from "../text";
 import { Button, IconButton } from "../ui/Button";
 import { ManualLink } from "../ui/Manual";
 import { toggleTheme } from "../ui/theme";
-import { toastError } from "../ui/Toasts";
+import { toastError } from "../ui/toast";
 import { openPalette } from "./Palette";
 import { navigation } from "./sections";
 

@@ -15,7 +15,7 @@ import { Card, Empty, Facts, Page, Split, Tabs } from "../ui/Page";
 import { FilterTable } from "../ui/Table";
 import { toggleTheme } from "../ui/theme";
 import { Elapsed } from "../ui/Time";
-import { toast } from "../ui/Toasts";
+import { toast } from "../ui/toast";
 
 const states = ["READY", "CREATING", "DEGRADED", "ERROR", "STOPPED"];
 const sizes: Option[] = [

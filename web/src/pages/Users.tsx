@@ -15,7 +15,7 @@ import { Input, Select, type Option, type Values } from "../ui/Form";
 import { ProblemNotice } from "../ui/Notice";
 import { Loading, Page } from "../ui/Page";
 import { FilterTable, type Column } from "../ui/Table";
-import { toastError } from "../ui/Toasts";
+import { toastError } from "../ui/toast";
 import { useFetched } from "../ui/useAsync";
 import { Access, systemRoles } from "./tenancy/Access";
 

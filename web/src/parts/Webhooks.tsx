@@ -10,7 +10,7 @@ import { Item } from "../ui/Item";
 import { ProblemNotice } from "../ui/Notice";
 import { Card, Loading } from "../ui/Page";
 import { Time } from "../ui/Time";
-import { toast } from "../ui/Toasts";
+import { toast } from "../ui/toast";
 import { useFetched, useTick } from "../ui/useAsync";
 import { NameInput } from "./fields";
 import { fileAction } from "./files";

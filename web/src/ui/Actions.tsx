@@ -3,7 +3,7 @@ import { useLayoutEffect } from "preact/hooks";
 import type { Api } from "../api/client";
 import { Button, type Variant } from "./Button";
 import { keepFocus } from "./focus";
-import { toastError } from "./Toasts";
+import { toastError } from "./toast";
 
 /** An Action is something that the user can do, with a button or from the command palette. */
 export interface Action {

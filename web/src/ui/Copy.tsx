@@ -2,7 +2,7 @@ import { Check, Copy } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { t } from "../text";
 import { IconButton } from "./Button";
-import { toastError } from "./Toasts";
+import { toastError } from "./toast";
 
 /** Copyable shows a value, or a block of commands, with a button that copies it. */
 export function Copyable({ text, block }: { text: string; block?: boolean }) {

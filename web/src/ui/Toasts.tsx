@@ -1,26 +1,11 @@
-import { signal } from "@preact/signals";
 import { X } from "lucide-preact";
-import { problemOf, type Problem } from "../api/client";
 import { t } from "../text";
 import { IconButton } from "./Button";
 import { Notice, ProblemNotice } from "./Notice";
-
-const current = signal<string | Problem | undefined>(undefined);
-const dismiss = () => (current.value = undefined);
-
-/** toast confirms an action for a few seconds. */
-export function toast(message: string) {
-  current.value = message;
-  setTimeout(() => current.value === message && dismiss(), 5000);
-}
-
-/** toastError shows an error until the user dismisses it. */
-export function toastError(error: unknown) {
-  current.value = problemOf(error);
-}
+import { currentToast, dismissToast } from "./toast";
 
 export function Toasts() {
-  const shown = current.value;
+  const shown = currentToast.value;
   return (
     <div role="status">
       {shown && (
@@ -30,7 +15,7 @@ export function Toasts() {
           ) : (
             <ProblemNotice problem={shown} />
           )}
-          <IconButton icon={X} label={t.close} onClick={dismiss} />
+          <IconButton icon={X} label={t.close} onClick={dismissToast} />
         </div>
       )}
     </div>

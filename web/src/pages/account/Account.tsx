@@ -7,7 +7,7 @@ import { t } from "../../text";
 import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Input, type Values } from "../../ui/Form";
 import { Page, Tabs } from "../../ui/Page";
-import { toast } from "../../ui/Toasts";
+import { toast } from "../../ui/toast";
 import { CommandLine } from "./CommandLine";
 import { ServiceAccounts } from "./ServiceAccounts";
 import { Tokens } from "./Tokens";

@@ -9,7 +9,7 @@ import type { Action } from "../../ui/Actions";
 import { Copyable } from "../../ui/Copy";
 import { Card } from "../../ui/Page";
 import { save } from "../../ui/save";
-import { toast } from "../../ui/Toasts";
+import { toast } from "../../ui/toast";
 import { scopeFlags } from "./command";
 
 /** Connect explains how to reach a cluster from the user's computer. */

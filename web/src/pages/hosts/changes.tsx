@@ -13,7 +13,7 @@ import { FormDialog, InfoDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Input, type Values } from "../../ui/Form";
 import { Notice, ProblemNotice } from "../../ui/Notice";
 import { Loading } from "../../ui/Page";
-import { toast } from "../../ui/Toasts";
+import { toast } from "../../ui/toast";
 import { useAsync } from "../../ui/useAsync";
 import { labelsFrom, pairsText } from "../clusters/marks";
 import { Findings } from "./Findings";

@@ -8,7 +8,7 @@ import { Input } from "../../ui/Form";
 import { InlineForm } from "../../ui/InlineForm";
 import { Meter } from "../../ui/Meter";
 import { ProblemNotice } from "../../ui/Notice";
-import { toast } from "../../ui/Toasts";
+import { toast } from "../../ui/toast";
 
 const text = t.image;
 

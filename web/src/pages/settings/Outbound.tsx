@@ -4,7 +4,7 @@ import { ApiError, type Schema } from "../../api/client";
 import { certificatesOf, contentOf, withoutKey, words } from "../../input";
 import { t } from "../../text";
 import { Input, Textarea, type Values } from "../../ui/Form";
-import { toastError } from "../../ui/Toasts";
+import { toastError } from "../../ui/toast";
 import { DNSAndTime } from "./DNSAndTime";
 import { Passwords } from "./Passwords";
 import { changeSettings, pairs, Setting } from "./Setting";

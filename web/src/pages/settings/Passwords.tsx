@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { answer, ApiError } from "../../api/client";
 import { t } from "../../text";
 import { Checkbox, Input, type Values } from "../../ui/Form";
-import { toastError } from "../../ui/Toasts";
+import { toastError } from "../../ui/toast";
 import { changeSettings, Setting } from "./Setting";
 
 const text = t.settings;

@@ -8,7 +8,7 @@ import type { QuotaLine } from "../../parts/Quota";
 import { t } from "../../text";
 import { Select, type Values } from "../../ui/Form";
 import { InlineForm } from "../../ui/InlineForm";
-import { toastError } from "../../ui/Toasts";
+import { toastError } from "../../ui/toast";
 import { reservable } from "../hosts/HostMap";
 import { enableWith } from "../settings/ClusterTypes";
 import { createSubnet, SubnetFields } from "../subnets/forms";

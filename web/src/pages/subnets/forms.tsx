@@ -128,7 +128,11 @@ function AddressFields({ spec, required }: { spec: Partial<Spec>; required?: boo
 }
 
 /** RangeFields are those of the addresses that can change. */
-function RangeFields({ spec }: { spec: Partial<Pick<Spec, "lowIpStatic" | "highIpStatic" | "dnsServerAddresses">> }) {
+function RangeFields({
+  spec,
+}: {
+  spec: Partial<Pick<Spec, "lowIpStatic" | "highIpStatic" | "dnsServerAddresses">>;
+}) {
   return (
     <>
       <Input label={text.first} name="first" defaultValue={spec.lowIpStatic} hint={text.rangeHint} />

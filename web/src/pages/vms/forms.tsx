@@ -19,7 +19,7 @@ import { t } from "../../text";
 import { FormDialog } from "../../ui/Dialog";
 import { Checkbox, Input, Segments, Select, Textarea, type Option, type Values } from "../../ui/Form";
 import { Notice } from "../../ui/Notice";
-import { toastError } from "../../ui/Toasts";
+import { toastError } from "../../ui/toast";
 import { MissingFlavor } from "../Flavors";
 import { userDataOf } from "./userData";
 
