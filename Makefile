@@ -241,7 +241,7 @@ REPEATED := ^TestConformanceHTTPS$$|^TestConformance$$/^external$$|$(LARGE_STORE
 # These take several times as long with the race detector, and other tests run the same server with it.
 # unit runs them without it, and race with it.
 HEAVY := ./cmd/pleiad ./internal/cli/... ./internal/api ./internal/api/compat ./internal/store/imagefile ./internal/server/manual \
-  ./internal/control/cluster/datadisks ./internal/control/cluster/volumes
+  ./internal/control/cluster/datadisks ./internal/control/cluster/volumes ./internal/control/tenant/accounts
 
 PLAIN := $(CONTROL) $(PURE) ./internal/devbox ./test/photon ./test/files ./test/uplink ./test/simulation
 RACED = $(filter-out $(call list,$(PLAIN) $(HEAVY) $(CONFORMANCE)),$(call list,./client/... ./cmd/... ./internal/... ./nodeimage/... ./test/bench/...))

@@ -147,7 +147,7 @@ test-incus: image ## test the driver and a real cluster on Incus
 .PHONY: test-providers
 test-providers: ## sign in at a real Samba domain controller, and at the Dex in PLEIAD_DEX or on the PATH
 	@hack/install go test samba
-	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' $(CONTROL)
+	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' ./internal/control/tenant/accounts
 
 # These need no add-ons, so they take the image that `make test` has built.
 test-databases test-essentials test-kinds test-kinds-kvm: E2E_IMAGE = $(CORE_IMAGE)

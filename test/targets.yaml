@@ -273,7 +273,7 @@ targets:
     protects: repair
     days: 30
     minutes: 15
-    paths: cmd/pleiad/ internal/{api,cli,store/imagefile,server/manual}/ internal/control/cluster/{datadisks,volumes}/
+    paths: cmd/pleiad/ internal/{api,cli,store/imagefile,server/manual}/ internal/control/cluster/{datadisks,volumes}/ internal/control/tenant/accounts/
     maySkip: ^Fuzz
 
   - target: soak

@@ -1,4 +1,4 @@
-package control_test
+package accounts_test
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ func recipeFor(t *testing.T, product string) []string {
 		t.Skip("PLEIAD_REAL_PROVIDERS is not set")
 	}
 	t.Parallel()
-	return idptest.Recipes(t, "../../docs/operate/sign-in-recipes.md")[product]
+	return idptest.Recipes(t, "../../../../docs/operate/sign-in-recipes.md")[product]
 }
 
 func TestRealDex(t *testing.T) {

@@ -1,4 +1,4 @@
-package control_test
+package tenancy_test
 
 import (
 	"slices"

@@ -1,4 +1,4 @@
-package control_test
+package admission_test
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package control_test
+package webhooks_test
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package control_test
+package ledger_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package control_test
+package accounts_test
 
 import (
 	"fmt"
