@@ -77,7 +77,7 @@ func (c Clusters) Alerts(ctx context.Context, id string) ([]types.ClusterAlert, 
 
 func (c *Client) download(ctx context.Context, path string) (body io.ReadCloser, err error) {
 	err = c.patience.repeat(ctx, path, func() error {
-		response, err := c.open(ctx, request{method: http.MethodGet, path: path})
+		response, err := c.open(ctx, request{method: http.MethodGet, path: path}) //nolint:bodyclose // the caller closes it
 		if err == nil {
 			body = response.Body
 		}

@@ -135,7 +135,7 @@ func newShopSite(t *testing.T) *site {
 	s.write("images/tables", string(must(io.ReadAll(controltest.KindImage(t, "POSTGRESQL", "v1.0.0", definition)))))
 	s.run(0, "image create DIR/images/tables --name tables")
 	s.run(0, "deployment enable-cluster-type --type pg --image-id tables")
-	s.run(0, "cluster create db --type postgres --vm-flavor small", "!Warning")
+	s.run(0, "cluster create db --type postgres --vm-flavor small", "!Warning", "To use it, run: pleiad cluster connect db")
 	return s
 }
 

@@ -55,6 +55,7 @@ var rooms = [][]string{
 	{"internal/store/backup"},
 	{"internal/store/imagefile", "internal/store/blob"},
 	{"internal/hypervisor", "internal/store/restic"},
+	{"internal/hypervisor/lxd/lxdapi"},
 	{"internal/hypervisor/lxd/lxdhost"}, // the LXD driver's tests run a real daemon
 	{"internal/hypervisor/ec2", "internal/hypervisor/ironic", "internal/hypervisor/openstack", "internal/hypervisor/machine", "internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
 	{"internal/hypervisor/conformance"},

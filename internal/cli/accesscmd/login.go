@@ -195,7 +195,8 @@ func (l *login) withBrowser(ctx context.Context, api *client.Client, browser []s
 	}
 	fmt.Fprintf(l.Env.Stderr, "Log in with your browser at %s\n", kit.OneLine(prompt.URL))
 	// The browser may outlive this command. If it does not start, the user has the URL.
-	if cmd := exec.Command(browser[0], append(browser[1:], prompt.URL)...); cmd.Start() == nil {
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), browser[0], append(browser[1:], prompt.URL)...)
+	if cmd.Start() == nil {
 		_ = cmd.Process.Release()
 	}
 	code, err := awaitCode(ctx, listener, state)

@@ -86,8 +86,7 @@ settings of a type, with their defaults.`,
 			}
 		}
 		if !flags.noWait && s.Out.Format == kit.FormatTable {
-			shell := kit.ThisMachine(s.Env.Getenv).Shell(kit.ParentProgram())
-			fmt.Fprintln(s.Env.Stderr, "To use it, run:", shell.Evaluate(envCommand(c, spec.Name)))
+			fmt.Fprintln(s.Env.Stderr, "To use it, run:", useCommand(s, c, flags.Shape.Kind, spec.Name))
 			fmt.Fprintln(s.Env.Stderr, "For its addresses, size and backups, run:", withScope(c, "pleiad cluster show "+spec.Name))
 		}
 		return nil
@@ -238,4 +237,14 @@ func (f *ClusterFlags) fill(ctx context.Context, s *kit.Session, c *cobra.Comman
 		}
 	}
 	return nil
+}
+
+// useCommand returns the command with which the user reaches a new cluster.
+func useCommand(s *kit.Session, c *cobra.Command, k *types.ClusterKind, cluster string) string {
+	if k != nil && len(k.Client.Command) > 0 {
+		return withScope(c, "pleiad cluster connect "+cluster)
+	}
+
+	shell := kit.ThisMachine(s.Env.Getenv).Shell(kit.ParentProgram())
+	return shell.Evaluate(envCommand(c, cluster))
 }

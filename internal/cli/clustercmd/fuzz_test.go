@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -20,7 +21,7 @@ func FuzzPairs(f *testing.F) {
 				if got != given {
 					t.Errorf("--%s: got %d items of %q, want %d", flag, got, text, given)
 				}
-			} else if _, ok := err.(kit.UsageError); !ok || !strings.HasPrefix(err.Error(), "--"+flag) {
+			} else if _, ok := errors.AsType[kit.UsageError](err); !ok || !strings.HasPrefix(err.Error(), "--"+flag) {
 				t.Errorf("got error %v, want one that names its cause", err)
 			}
 		}

@@ -1,6 +1,7 @@
 package tenantcmd
 
 import (
+	"errors"
 	"reflect"
 	"strings"
 	"testing"
@@ -17,7 +18,7 @@ func FuzzLimits(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		lines, err := ParseLines("limits", text)
 		if err != nil {
-			if _, ok := err.(kit.UsageError); !ok || !strings.HasPrefix(err.Error(), "--limits") {
+			if _, ok := errors.AsType[kit.UsageError](err); !ok || !strings.HasPrefix(err.Error(), "--limits") {
 				t.Errorf("got error %v, want one that names its cause", err)
 			}
 			return
