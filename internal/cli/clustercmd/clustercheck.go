@@ -135,7 +135,7 @@ func verdictText(r health.Report) string {
 	return "has " + model.Count(problems, "problem")
 }
 
-// observedText is like conditionsText, and adds the age of each condition and its action.
+// observedText is like kit.ConditionsText, and adds the age of each condition and its action.
 func observedText(conditions []types.Condition, now time.Time) string {
 	var lines []string
 	for _, c := range conditions {

@@ -16,7 +16,7 @@ import (
 // DefaultClusterType is the type that commands have always assumed without --type.
 const DefaultClusterType = string(types.Kubernetes)
 
-// TypeMeant is typeAmong for the types that the server has an image of, whether or not they are enabled.
+// TypeMeant is nouns.TypeAmong for the types that the server has an image of, whether or not they are enabled.
 func TypeMeant(ctx context.Context, api *client.Client, name string) string {
 	info, err := api.System.Version(ctx)
 	if err != nil { // the request that needs the type will say what is wrong

@@ -223,7 +223,7 @@ over the old one's data disk, but nothing from its root disk.`
 	return c
 }
 
-// nodeTask is like clusterTask, for a task that is about one node.
+// nodeTask is like ClusterTask, for a task that is about one node.
 func nodeTask(ctx context.Context, s *kit.Session, task *types.Task, doing, name string, noWait bool) error {
 	switch {
 	case !noWait:

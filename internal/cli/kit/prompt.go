@@ -200,7 +200,7 @@ func (p *Prompter) ReadLine(prompt string) (string, error) {
 	return p.readLineUntil(prompt, time.After(p.answerTimeout))
 }
 
-// readLineUntil is like readLine. The timeout applies only to piped input, and may be nil.
+// readLineUntil is like ReadLine. The timeout applies only to piped input, and may be nil.
 func (p *Prompter) readLineUntil(prompt string, timeout <-chan time.Time) (string, error) {
 	if p.stdinClosed {
 		return "", ErrNoAnswer

@@ -30,7 +30,7 @@ type Resource[T, C any] struct {
 	OtherNames func(T) []string
 	// Outdated reports whether an object's other names yield to those of other objects; may be nil.
 	Outdated func(T) bool
-	// Columns are shown in lists, details for a single object. details defaults to columns.
+	// Columns are shown in lists, Details for a single object. Details defaults to Columns.
 	Columns, Details []Column[T]
 	// Scripted replaces the values of some columns, by title, in the output for scripts.
 	Scripted map[string]func(T) string
@@ -52,7 +52,7 @@ type Resource[T, C any] struct {
 	// List returns all objects, or those of a tenant or project.
 	List func(c C, ctx context.Context, parent string) ([]T, error)
 	Get  func(c C, ctx context.Context, id string) (*T, error)
-	// Remove and tasks are nil if the noun has no such command.
+	// Remove and Tasks are nil if the noun has no such command.
 	Remove func(c C, ctx context.Context, id string) (*types.Task, error)
 	Tasks  func(c C, ctx context.Context, id string, filters ...client.Filter) ([]types.Task, error)
 	// Loss ends the question if a deletion destroys what none of Photon's could; may be nil.
@@ -283,7 +283,7 @@ func (r Resource[T, C]) ObjectCommand(
 	return c
 }
 
-// UnscopedCommand is objectCommand without --tenant and --project. In a few Photon commands,
+// UnscopedCommand is ObjectCommand without --tenant and --project. In a few Photon commands,
 // -t and -p mean something else.
 func (r Resource[T, C]) UnscopedCommand(
 	s *Session, name, short string, run func(context.Context, *client.Client, []string) error,

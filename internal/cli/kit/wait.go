@@ -36,7 +36,7 @@ func (w *TaskWaiter) Finish(ctx context.Context, task *types.Task, label string)
 }
 
 // Follow waits until a task has ended and shows its progress. If the task failed, the
-// error is a *taskError. An interrupt stops the waiting but not the task.
+// error is a *TaskError. An interrupt stops the waiting but not the task.
 func (w *TaskWaiter) Follow(ctx context.Context, task types.Task, label string) (types.Task, error) {
 	var err error
 	if !task.State.Finished() {

@@ -22,7 +22,7 @@ func IsNotFound(err error) bool {
 	return errors.As(err, &refusal) && refusal.Status == http.StatusNotFound
 }
 
-// EnabledKinds returns the types that users can create, or errNoKinds.
+// EnabledKinds returns the types that users can create, or ErrNoKinds.
 func EnabledKinds(ctx context.Context, api *client.Client) ([]types.ClusterKind, error) {
 	all, err := api.ClusterTypes(ctx)
 	if IsNotFound(err) {
