@@ -57,7 +57,9 @@ func (x *Session) acquire(ctx context.Context, queue, id string) (_ *Ownership, 
 			_ = o.withdraw(context.WithoutCancel(ctx)) // if this fails, the key ends with the session
 		}
 	}()
-	putCtx, cancel := context.WithTimeout(ctx, requestTimeout)
+
+	// A cancelled Put can still arrive after the withdrawal, and would then block the queue for the whole session.
+	putCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	_, err = x.etcd.client.Put(putCtx, o.key, id, clientv3.WithLease(lease))
 	cancel()
 	if err != nil {

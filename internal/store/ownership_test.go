@@ -174,3 +174,38 @@ func TestOwnershipAfterCrash(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// lateWrites cancels a caller during its Put. If that ends the request, the write still arrives later, as it can in etcd.
+type lateWrites struct {
+	clientv3.KV
+	cancelCaller, arrive func()
+}
+
+func (l *lateWrites) Put(ctx context.Context, key, value string, options ...clientv3.OpOption) (*clientv3.PutResponse, error) {
+	l.cancelCaller()
+	if ctx.Err() == nil {
+		return l.KV.Put(ctx, key, value, options...)
+	}
+
+	l.arrive = func() { _, _ = l.KV.Put(context.WithoutCancel(ctx), key, value, options...) }
+	return nil, ctx.Err()
+}
+
+func TestCancelledCampaignLeavesTheQueue(t *testing.T) {
+	s := open(t, embedded(t))
+	session := openSession(t, s, "one", 5*time.Second)
+	ctx, cancel := context.WithCancel(testContext(t))
+	defer cancel()
+
+	late := &lateWrites{session.etcd.client.KV, cancel, func() {}}
+	cancelled := &Session{etcd: &backend{client: &clientv3.Client{KV: late}}, lease: session.lease}
+	if _, err := cancelled.acquire(ctx, "/queue/", "one"); err == nil {
+		t.Fatal("got the ownership, want the cancellation")
+	}
+	late.arrive()
+
+	queue, err := late.Get(testContext(t), "/queue/", clientv3.WithPrefix())
+	if err != nil || queue.Count != 0 {
+		t.Errorf("got the queue %v, error %v; want an empty one", queue, err)
+	}
+}
