@@ -438,7 +438,7 @@ targets:
       - {name: zookeeper, minutes: 15, check: examples/zookeeper/, with: {KINDS: examples/zookeeper, RUN: 'TestKinds\b'}}
       - name: first-pages
         minutes: 18
-        paths: README.md docs/use/{postgresql,valkey,swarm,nomad,spark}.md test/e2e/firstpages_
+        paths: internal/cli/clustercmd/ test/e2e/firstpages_
         with: {KINDS: kinds/postgresql kinds/valkey kinds/swarm kinds/nomad kinds/spark, RUN: TestFirstPages}
       - name: certificates
         minutes: 12

@@ -46,7 +46,14 @@ func build(t *testing.T, source, version string) *program {
 	dir := t.TempDir()
 	p, files := &program{absolute(source), filepath.Join(dir, "pleiad")}, map[string]string{}
 	for _, file := range append(glob(t, "testdata", "probe", "*.go"), glob(t, "testdata", version, "probe", "*.go")...) {
-		files[filepath.Join(p.source, "cmd", "pleiad", "probe_"+filepath.Base(file))] = absolute(file)
+		text := read(t, file)
+		if len(glob(t, p.source, "internal", "rules")) == 0 { // v0.6.0 and earlier
+			text = strings.ReplaceAll(text, "internal/rules/", "internal/")
+		}
+
+		copied := filepath.Join(dir, filepath.Base(file))
+		check(t, os.WriteFile(copied, []byte(text), 0o600))
+		files[filepath.Join(p.source, "cmd", "pleiad", "probe_"+filepath.Base(file))] = copied
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": files})
 	check(t, err)
