@@ -146,7 +146,7 @@ func TestCompany(t *testing.T) {
 	ada.cannot("audit list", "AccessForbidden")
 
 	ada.does("service-account create ci --role viewer", "")
-	ada.does("task list", "sso:ada@example.com +COMPLETED +CREATE_SERVICE_ACCOUNT")
+	ada.does("task list", "CREATE_SERVICE_ACCOUNT +ci +COMPLETED .* sso:ada@example.com")
 	ci.env["PLEIAD_TOKEN"] = ada.does("-n service-account create-token ci --name deploy", "^pleiad_")
 	ci.does("cluster list -t acme -p web", "Total: 0")
 	ci.cannot("service-account create-token ci -t acme -p web", "AccessForbidden")

@@ -113,7 +113,7 @@ func TestLookingIntoANode(t *testing.T) {
 	viewer.cannot("node logs demo-master-0 --unit kublet", `no service "kublet"(?s).*did you mean kubelet`)
 	viewer.cannot("node logs demo-master-0 --unit=--root", `not the name of a service`)
 	viewer.cannot("node logs demo-master-0 --unit kube-scheduler", `has not started yet`)
-	viewer.cannot("node logs demo-master-9", `there is no node "demo-master-9"(?s).*pleiad node list`)
+	viewer.cannot("node logs demo-master-9", `there is no node "demo-master-9"; did you mean "demo-master-0"`)
 
 	contributor.cannot("node shell demo-master-0 -- id", `does not have the permission "console"`)
 	owner.does("node shell demo-master-0 -- cat "+p.journal, `key \Q`+p.secret)
