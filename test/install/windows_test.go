@@ -28,7 +28,7 @@ func TestWindows(t *testing.T) {
 	w.write(folder+`\node image.tar`, string(image))
 
 	w.pleiad("target", "set", server.URL, "--nocertcheck")
-	expect(t, w.pleiad("target", "login", "--username", "grace", "--password-file", folder+`\password.txt`), "grace")
+	expect(t, w.pleiad("target", "login", "--username", "grace", "--password-file", folder+`\password.txt`), "Login successful")
 	w.pleiad("project", "set", "acme/web")
 	expect(t, w.read(`C:\users\root\AppData\Roaming\pleiad\config.json`), `"acme"`)
 
