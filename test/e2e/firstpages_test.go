@@ -27,7 +27,7 @@ func TestFirstPages(t *testing.T) {
 			sh := newTourShell(t, b, 15*time.Minute,
 				"unshare", "--mount", "--pid", "--kill-child", "sh", "-c", shellInRoot, "sh", k.client.root, b.pleiad)
 
-			// This machine has several addresses, so Spark's page asks for this one.
+			// Spark's page says to set this on a machine with several addresses.
 			sh.follow(t, tourStep{command: "export SPARK_LOCAL_IP=" + b.address.Addr().String()})
 			for _, step := range firstCommands(t, "../../docs/use/"+name+".md") {
 				sh.follow(t, step)

@@ -119,7 +119,7 @@ type tourShell struct {
 }
 
 // newTourShell starts a shell in a directory that has the files that the tour uses of a clone.
-// A command takes the place of the plain bash.
+// If a command is given, it runs instead of bash.
 func newTourShell(t *testing.T, b *box, timeout time.Duration, command ...string) *tourShell {
 	t.Helper()
 	if command == nil {

@@ -15,10 +15,10 @@ const (
 	typicalWords = 150
 )
 
-// What a term adds to the score of a section, in addition to at most 1 for its text.
+// A term in a section's text scores up to 1. These are the bonuses for a term in a more prominent place.
 const inTitleScore, inPageTitleScore, inIntroductionScore = 1.5, 1, 0.5
 
-// lesserPages have most words of the guides too, but seldom answer a question. The first prefix that matches counts.
+// lesserPages rank below the guides, because they mention many topics but seldom answer a question. The first matching prefix wins.
 var lesserPages = []struct {
 	prefix string
 	weight float64
@@ -90,7 +90,7 @@ func (x index) search(terms []term) findings {
 		return findings{missingTerms: len(terms)}
 	}
 
-	// A section that lacks a word can be the right one, but only if it is about the others.
+	// Keep a section with fewer matching terms only if it scores well on those that it has.
 	most := len(slices.MaxFunc(matches, func(a, b match) int { return cmp.Compare(len(a.terms), len(b.terms)) }).terms)
 	slices.SortFunc(matches, byScore)
 	enough := matches[0].score / 4
@@ -176,7 +176,8 @@ func byScore(a, b match) int {
 	return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.Address, b.Address))
 }
 
-// spreadOverPages lowers each further section of a page in sorted matches, so that the first results show several pages.
+// spreadOverPages lowers the scores of all but each page's best section, so that the top results come from different pages.
+// The matches must be sorted.
 func spreadOverPages(matches []match) {
 	const furtherSection = 0.35
 

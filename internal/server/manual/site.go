@@ -13,7 +13,7 @@ const (
 	clustersPage = home + "/use/clusters"
 )
 
-// moved leads from the pages of releases to where their topics are. Bookmarks and older programs have these addresses.
+// moved redirects the pages that earlier releases had. Bookmarks and older programs still use these addresses.
 var moved = map[string]string{
 	"develop/conformance":        "develop/slow-tests#kubernetes-conformance",
 	"hosts/debian":               "hosts/node-defaults#debian-in-the-nodes",
