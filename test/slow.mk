@@ -138,6 +138,16 @@ test-install: image $(WEB_PACKAGES) ## build clusters from the package on Debian
 	@hack/install run lxd test release browser install-test
 	PLEIAD=$(CURDIR)/bin/pleiad PLEIAD_NODE_IMAGE=$(CURDIR)/$(IMAGE) $(TEST) -count=1 -timeout 60m -v -run TestInstall ./test/install
 
+.PHONY: test-host
+test-host: export PLEIAD_HOST_DISKS = $(CURDIR)/dist/hosts
+test-host: export PLEIAD_HOST_FILES = $(CURDIR)/bin/host
+test-host: core-image ## install the package, and start a devbox, on an emulated Debian 13 with Incus or LXD
+	@hack/install release emulated-host
+	$(call kind_images,kinds/postgresql kinds/swarm)
+	[ bin/host/SHA256SUMS -nt bin/pleiad ] || { rm -rf bin/host && DIST=bin/host PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/amd64 hack/release; }
+	ln -f dist/postgresql.tar dist/swarm.tar bin/host && ln -f $(CORE_IMAGE) bin/host/kubernetes.tar
+	$(TEST) -count=1 -timeout 3h -v ./test/host $(HOST_FLAGS)
+
 .PHONY: test-incus
 test-incus: image ## test the driver and a real cluster on Incus
 	@hack/install run incus test

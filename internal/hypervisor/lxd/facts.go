@@ -2,10 +2,12 @@ package lxd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/hypervisor/lxd/lxdapi"
@@ -44,7 +46,7 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 		}
 		facts.CreatesNetworks, facts.Tunnels = true, d.settings.tunnelInterface != ""
 		facts.RestrictsSources = p.restrictsSources()
-		local := d.local && onThisMachine(p.Environment)
+		local := d.isOnThisMachine(p.Environment)
 		if local || d.socket {
 			facts.MachineIDs = append(facts.MachineIDs, driverkit.MachineIDs()...)
 		}
@@ -117,11 +119,30 @@ func datastores(ctx context.Context, c *lxdapi.Client) ([]model.HostDatastore, e
 	return list, nil
 }
 
-// onThisMachine checks the daemon's process. The address alone proves nothing: it may be
+// isOnThisMachine checks the daemon's process. The address alone proves nothing: it may be
 // forwarded to another machine, and a socket may be mounted into our container.
-func onThisMachine(env lxdapi.Environment) bool {
+func (d *Driver) isOnThisMachine(env lxdapi.Environment) bool {
+	if !d.local {
+		return false
+	}
+
 	comm, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", env.ServerPID))
-	return err == nil && strings.HasPrefix(strings.TrimSpace(string(comm)), env.Server)
+	if err != nil {
+		return d.socket && isHidden(env.ServerPID)
+	}
+
+	return strings.HasPrefix(strings.TrimSpace(string(comm)), env.Server)
+}
+
+// isHidden reports whether another user has a process that /proc does not show, as it does not to the package's service.
+func isHidden(pid int) bool {
+	p, err := os.FindProcess(pid)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = p.Release() }()
+
+	return errors.Is(p.Signal(syscall.Signal(0)), os.ErrPermission)
 }
 
 func readLimits() (map[string]int64, error) {

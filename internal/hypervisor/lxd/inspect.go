@@ -39,7 +39,7 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 		if report.Networks, err = describeNetworks(ctx, d.api, facts.Networks); err != nil {
 			return err
 		}
-		local := d.local && onThisMachine(p.Environment)
+		local := d.isOnThisMachine(p.Environment)
 		report.Findings = slices.Concat(p.checkCluster(), p.findings(s), p.checkNextHops(s, report.Networks),
 			[]model.Finding{checkDatastores(facts.Datastores), checkNetworks(facts.Networks), checkBridgeFilter(local, readSysctl)})
 		if s.isolation == model.IsolationContainer {
