@@ -57,6 +57,11 @@ func (h Hosts) CheckNew(ctx context.Context, spec types.HostCreateSpec) (report 
 	return report, err
 }
 
+// Try runs a trial node on a host, and deletes it. The task's steps say what has worked.
+func (h Hosts) Try(ctx context.Context, id string, spec types.HostTrialSpec) (*types.Task, error) {
+	return h.c.create(ctx, at("hosts", id, "trial"), spec)
+}
+
 // Credentials returns the certificate and the SSH key that hosts must trust.
 func (h Hosts) Credentials(ctx context.Context) (*types.HostCredentials, error) {
 	return get[types.HostCredentials](ctx, h.c, at("host-credentials"))

@@ -57,6 +57,12 @@ func (s System) UnsetBackupStorage(ctx context.Context) (*types.Task, error) {
 	return s.c.remove(ctx, at("system", "backup-storage"))
 }
 
+// CheckBackupStorage tries all that backups do with the bucket.
+func (s System) CheckBackupStorage(ctx context.Context) (report types.BucketReport, err error) {
+	err = s.c.call(ctx, http.MethodPost, at("system", "backup-storage", "check"), nil, &report)
+	return report, err
+}
+
 // SaveStore backs up the store to the bucket now.
 func (s System) SaveStore(ctx context.Context) (*types.Task, error) {
 	return s.c.create(ctx, at("system", "backup-storage", "save"), nil)

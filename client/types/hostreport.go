@@ -21,6 +21,8 @@ type HostReport struct {
 	Role *HostRole `json:"role,omitempty"`
 	// Time is the host's clock in milliseconds since the Unix epoch, or 0 if it is unknown.
 	Time int64 `json:"time,omitempty"`
+	// What a trial node costs on this host, if anything. A trial then needs acceptCost.
+	TrialCost string `json:"trialCost,omitempty"`
 	// Networks that VMs can be attached to.
 	Networks   []HostNetwork   `json:"networks,omitempty"`
 	Datastores []HostDatastore `json:"datastores,omitempty"`
@@ -62,6 +64,8 @@ type Finding struct {
 	Message  string   `json:"message"`
 	// What to do next.
 	Action string `json:"action,omitempty"`
+	// End of the console or of a log, without secrets.
+	Log string `json:"log,omitempty"`
 }
 
 // Severity says how serious a finding is.

@@ -16,6 +16,7 @@ type Buckets interface {
 	SetBackupStorage(ctx context.Context, spec model.BackupStorageSpec) (*model.Task, error)
 	UnsetBackupStorage(ctx context.Context) (*model.Task, error)
 	SaveStore(ctx context.Context) (*model.Task, error)
+	CheckBackupStorage(ctx context.Context) (model.BucketReport, error)
 }
 
 func bucketRoutes(s *server) {
@@ -25,6 +26,10 @@ func bucketRoutes(s *server) {
 	create(s, operation("setBackupStorage", "PUT"+path, systemTag, "Send new backups to S3-compatible storage"), storage.SetBackupStorage)
 	trigger(s, operation("unsetBackupStorage", "DELETE"+path, systemTag, "Keep new backups on the servers"), storage.UnsetBackupStorage)
 	trigger(s, whilePaused(operation("saveStore", "POST"+path+"/save", systemTag, "Back up the store to the bucket now")), storage.SaveStore)
+
+	check := operation("checkBackupStorage", "POST"+path+"/check", systemTag, "Try all that backups do with the bucket")
+	check.DefaultStatus = http.StatusCreated
+	read(s, check, storage.CheckBackupStorage)
 }
 
 func backupRoutes(s *server) {

@@ -63,6 +63,9 @@ func (f fakeBackupStorage) SetBackupStorage(_ context.Context, s model.BackupSto
 func (f fakeBackupStorage) UnsetBackupStorage(context.Context) (*model.Task, error) {
 	return f.record("UnsetBackupStorage")
 }
+func (fakeBackupStorage) CheckBackupStorage(context.Context) (model.BucketReport, error) {
+	return model.BucketReport{Findings: []model.Finding{}}, nil
+}
 func (f fakeBackupStorage) SaveStore(context.Context) (*model.Task, error) {
 	return f.record("SaveStore")
 }

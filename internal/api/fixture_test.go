@@ -139,6 +139,7 @@ func newConfig(life context.Context, c *calls, nodes *fakeNodes, log io.Writer) 
 			ClusterNodes: fakeInside{c}, NodeAccess: fakeInside{c}, Workloads: fakeInside{c}, Calls: fakeInside{c},
 			Volumes: fakeVolumes{}, AddOnTokens: fakeVolumes{}, ProviderChecks: fakeProviderChecks{},
 			Flavors: fakeFlavors{c}, Images: fakeImages{c}, Zones: fakeZones{c}, Hosts: fakeHosts{c}, Orphans: fakeOrphans{c}, Machines: fakeMachines{c},
+			Trials:  fakeMachines{c},
 			Subnets: fakeSubnets{c}, Deployments: fakeDeployments{c}, Clusters: fakeClusters{c}, Monitoring: fakeMonitoring{c}, AddOns: fakeClusters{c}, VMs: fakeVMs{c},
 			Disks: fakeDisks{c}, Tasks: fakeTasks{c}, Accounts: fakeAccounts{c}, Authority: fakeAuthority{c},
 			Protection: fakeProtection{c}, Deleted: fakeDeleted{c}, Observer: fakeObserver{},

@@ -29,6 +29,11 @@ type Hosts interface {
 	SyncHosts(ctx context.Context) (*model.Task, error)
 }
 
+// Trials is the service that tries a host with a real node.
+type Trials interface {
+	TryHost(ctx context.Context, id string, spec model.HostTrialSpec) (*model.Task, error)
+}
+
 var hosts = &noun[model.Host]{
 	description: description{tag: "hosts", kind: "host", path: "/v1/hosts", notFound: model.CodeHostNotFound},
 	source:      stored(store.Hosts),
@@ -60,6 +65,7 @@ func hostRoutes(s *server) {
 	act(s, hosts.op("exitMaintenance", "POST /v1/hosts/{id}/exit_maintenance", "End the maintenance of a host"), hosts, s.Hosts.ExitMaintenance)
 	act(s, hosts.op("provisionHost", "POST /v1/hosts/{id}/provision", "Refresh the state of a host"), hosts, s.Hosts.SyncHost)
 	change(s, hosts.op("setHostZone", "POST /v1/hosts/{id}/set_availability_zone", "Assign an availability zone to a host that has none"), hosts, s.Hosts.SetHostZone)
+	change(s, hosts.op("tryHost", "POST /v1/hosts/{id}/trial", "Run a trial node on a host, and delete it"), hosts, s.Trials.TryHost)
 	listIn(s, hosts.op("listHostVMs", "GET /v1/hosts/{id}/vms", "List the VMs on a host"), hosts, "hostId", vms)
 	listIn(s, hosts.op("listHostTasks", "GET /v1/hosts/{id}/tasks", "List the tasks of a host"), hosts, "entityId", tasks, "state")
 

@@ -21,6 +21,10 @@ func (f fakeMachines) DeleteMachine(_ context.Context, id string) (*model.Task, 
 	return f.record("DeleteMachine " + id)
 }
 
+func (f fakeMachines) TryHost(_ context.Context, id string, _ model.HostTrialSpec) (*model.Task, error) {
+	return f.record("TryHost " + id)
+}
+
 func (f fakeMachines) ReleaseHost(_ context.Context, id string) (*model.Task, error) {
 	return f.record("ReleaseHost " + id)
 }

@@ -81,7 +81,7 @@ type (
 	}
 )
 
-// read serves a GET without parameters.
+// read serves a request that has no parameters, and starts no task.
 func read[T any](s *server, o huma.Operation, get func(context.Context) (T, error)) {
 	huma.Register(s.huma, o, func(ctx context.Context, _ *struct{}) (*answer[T], error) {
 		v, err := get(ctx)

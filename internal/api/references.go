@@ -25,6 +25,8 @@ func referencesOf(body any) (all []reference) {
 	switch b := body.(type) {
 	case model.ClusterConfigurationSpec:
 		add(need(policy.Use, images), b.ImageID)
+	case model.HostTrialSpec:
+		add(need(policy.Use, images), b.ImageID)
 	case model.WarmPoolCreateSpec:
 		all = referencesOf(b.ClusterCreateSpec)
 		add(need(policy.View, tenants), b.TenantID)

@@ -149,6 +149,7 @@ func TestServiceCalls(t *testing.T) {
 		"DELETE /v1/warm-pools/{id}":                       "DeleteWarmPool warm-pool",
 		"DELETE /v1/hosts/{id}":                            "DeleteHost host",
 		"DELETE /v1/machines/{id}":                         "DeleteMachine machine",
+		"POST /v1/hosts/{id}/trial":                        "TryHost host",
 		"POST /v1/hosts/{id}/release":                      "ReleaseHost host",
 		"PATCH /v1/data-backups/{id}":                      "Protect data-backup",
 		"DELETE /v1/data-backups/{id}":                     "Delete data-backup",

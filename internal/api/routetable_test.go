@@ -92,6 +92,7 @@ var table = []struct {
 	{"GET /v1/system/backup-storage", staff, "", ""},
 	{"PUT /v1/system/backup-storage", admins, "", `{"url":"a"}`},
 	{"DELETE /v1/system/backup-storage", admins, "", ""},
+	{"POST /v1/system/backup-storage/check", admins, "", ""},
 	{"POST /v1/system/backup-storage/save", admins, "", ""},
 
 	// test/files checks the rights on the objects in the files.
@@ -294,6 +295,7 @@ var table = []struct {
 	{"GET /v1/images/{id}/iam", allUsers, "/v1/images/image/iam", ""},
 	{"POST /v1/images/{id}/iam", admins, "/v1/images/image/iam", `[{"principal":"bob","roles":["viewer"]}]`},
 	{"PATCH /v1/images/{id}/iam", admins, "/v1/images/image/iam", `{"principal":"ada","action":"ADD","role":"viewer"}`},
+	{"POST /v1/hosts/{id}/trial", operators, "/v1/hosts/host/trial", `{}`},
 	{"POST /v1/hosts/{id}/check", operators, "/v1/hosts/host/check", ""},
 	{"POST /v1/host-checks", operators, "", `{"address":"h","usageTags":["CLOUD"]}`},
 	{"GET /v1/host-credentials", staff, "", ""},

@@ -133,6 +133,7 @@ var rules = map[string]rule{
 	"POST /v1/hosts/{id}/exit_maintenance":      need(policy.Change, hosts),
 	"POST /v1/hosts/{id}/provision":             need(policy.Change, hosts),
 	"POST /v1/hosts/{id}/set_availability_zone": need(policy.Change, hosts),
+	"POST /v1/hosts/{id}/trial":                 need(policy.Change, hosts),
 	"POST /v1/hosts/{id}/check":                 need(policy.Change, hosts),
 	"DELETE /v1/hosts/{id}":                     need(policy.Delete, hosts),
 
@@ -315,10 +316,11 @@ var rules = map[string]rule{
 	"POST /node/v1/changes/close":     {audience: node},
 	"GET /replica/v1/changes/{id}":    {audience: replica},
 
-	"GET /v1/system/backup-storage":       onSystem(policy.View),
-	"PUT /v1/system/backup-storage":       onSystem(policy.Administer),
-	"DELETE /v1/system/backup-storage":    onSystem(policy.Administer),
-	"POST /v1/system/backup-storage/save": onSystem(policy.Administer),
+	"GET /v1/system/backup-storage":        onSystem(policy.View),
+	"PUT /v1/system/backup-storage":        onSystem(policy.Administer),
+	"DELETE /v1/system/backup-storage":     onSystem(policy.Administer),
+	"POST /v1/system/backup-storage/check": onSystem(policy.Administer),
+	"POST /v1/system/backup-storage/save":  onSystem(policy.Administer),
 
 	// Each object in the files needs the permissions of the routes that read and change it.
 	"GET /v1/files":        anyUser,

@@ -51,6 +51,7 @@ type Services struct {
 	Pools           Pools
 	WarmPools       WarmPools
 	Hosts           Hosts
+	Trials          Trials
 	Machines        Machines
 	Orphans         Orphans
 	Deleted         Deleted
@@ -123,6 +124,7 @@ func ServicesOf(c *control.Controller) Services {
 		Pools:           c.Pools,
 		WarmPools:       c.WarmPools,
 		Hosts:           c.Hosts,
+		Trials:          c.Trials,
 		Machines:        c.Machines,
 		Orphans:         c.Orphans,
 		Deleted:         c.Deleted,

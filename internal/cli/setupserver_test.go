@@ -54,7 +54,8 @@ func (f addressedFleet) Inspect(ctx context.Context, t hypervisor.Target) (repor
 	return report, nil
 }
 
-func startInstallation(t *testing.T) *newInstallation {
+// startInstallation takes what a trial node costs, if anything.
+func startInstallation(t *testing.T, trialCost ...string) *newInstallation {
 	t.Helper()
 	files := t.TempDir()
 	in := &newInstallation{dir: t.TempDir(), image: writeNodeImage(t, files), password: writeFile(t, filepath.Join(files, "password"), adminPassword+"\n")}
@@ -69,7 +70,7 @@ func startInstallation(t *testing.T) *newInstallation {
 		},
 	}
 	fleet := sim.New()
-	fleet.Agent = nodes.Run
+	fleet.Agent, fleet.TrialCost = nodes.Run, strings.Join(trialCost, "")
 	for _, name := range []string{"rack1", "plain", "full"} {
 		fleet.AddHost(name, sim.DefaultFacts(16, 64<<30, 1<<40))
 	}

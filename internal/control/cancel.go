@@ -44,6 +44,10 @@ func (c *Controller) CancelTask(ctx context.Context, id string) (*model.Task, er
 		s := *c.Hosts
 		s.Writer = c.base.Canceling(s.Writer, id)
 		return s.ResumeHost(ctx, t.Entity.ID)
+	case model.OpTryHost:
+		s := *c.Trials
+		s.Writer = c.base.Canceling(s.Writer, id)
+		return s.Stop(ctx, t)
 	case model.OpUpdateCluster:
 		return c.Clusters.Updater().Undo(ctx, c.base.Canceling(c.Clusters.Writer, id), t)
 	case model.OpRunAction:

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net"
 	"sync"
 	"time"
 
@@ -42,6 +43,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/rotations"
 	"github.com/pleiad/pleiad/internal/control/cluster/servicing"
 	"github.com/pleiad/pleiad/internal/control/cluster/solo"
+	"github.com/pleiad/pleiad/internal/control/cluster/trials"
 	"github.com/pleiad/pleiad/internal/control/cluster/updates"
 	"github.com/pleiad/pleiad/internal/control/cluster/upgrades"
 	"github.com/pleiad/pleiad/internal/control/cluster/volumes"
@@ -128,6 +130,8 @@ type Config struct {
 	AuditExport io.Writer
 	// TryPasswords makes requests sign in at the registries and proxies whose passwords they set.
 	TryPasswords bool
+	// DialTrial connects to the floating address of a trial node; nil means a net.Dialer.
+	DialTrial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Peers downloads files from other replicas.
@@ -178,6 +182,7 @@ type Controller struct {
 	Pools      *pools.Service
 	WarmPools  *warm.Service
 	Solo       *solo.Service
+	Trials     *trials.Service
 	Backups    *backups.Service
 	ChangeLogs *changelogs.Service
 	Buckets    *buckets.Service
@@ -234,6 +239,9 @@ func New(cfg Config) *Controller {
 	}
 	if cfg.Workers == 0 {
 		cfg.Workers = 32
+	}
+	if cfg.DialTrial == nil {
+		cfg.DialTrial = new(net.Dialer).DialContext
 	}
 	causes := tasks.NewCauses(cfg.Store, cfg.Clock, cfg.Logger, cfg.Identity.ID)
 	base := tasks.Base{Store: cfg.Store, Clock: cfg.Clock, Log: cfg.Logger, Causes: causes}
@@ -305,7 +313,7 @@ func New(cfg Config) *Controller {
 	tests := restoretests.Core{Base: base, Clusters: core}
 	runner.Register(restoretests.Reconciler{Core: tests}, imports.Sweeper{Store: cfg.Store})
 	runner.Register(buckets.Keeper{Registry: storage, HasLogs: logs.InBucket, HasRepositories: data.Repositories.InBucket})
-	runner.Register(buckets.Sweeper{Registry: storage})
+	runner.Register(buckets.Sweeper{Registry: storage}, trials.Reconciler{Core: core, URLs: runner.URLs, Dial: cfg.DialTrial})
 	runner.Register(data.reconcilers...)
 	runner.Register(&deleted.Reconciler{Base: base, Sessions: sessions, Audit: recorder.Record})
 	sender := webhooks.NewSender(base, cfg.StoreEndpoints)
@@ -365,6 +373,7 @@ func New(cfg Config) *Controller {
 		Pools:      &pools.Service{Store: cfg.Store, Clusters: clusterService},
 		WarmPools:  warmPools,
 		Solo:       &solo.Service{Core: core, Writer: users, Call: switchboard.Call, Upgraded: cfg.Store.Upgraded},
+		Trials:     &trials.Service{Core: core, Writer: users, Connectors: cfg.Connectors, Upgraded: cfg.Store.Upgraded},
 		Backups:    &backups.Service{Core: backupCore, Writer: users},
 		ChangeLogs: &changelogs.Service{Core: logs, Writer: users},
 		Buckets:    &buckets.Service{Registry: storage, Writer: users},

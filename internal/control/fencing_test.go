@@ -13,6 +13,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/cluster/datarestores"
 	"github.com/pleiad/pleiad/internal/control/cluster/deleted"
 	"github.com/pleiad/pleiad/internal/control/cluster/pools"
+	"github.com/pleiad/pleiad/internal/control/cluster/trials"
 	"github.com/pleiad/pleiad/internal/control/cluster/upgrades"
 	"github.com/pleiad/pleiad/internal/control/cluster/warm"
 	"github.com/pleiad/pleiad/internal/control/cluster/webhooks"
@@ -58,7 +59,7 @@ func TestReconcilersHoldNoWriter(t *testing.T) {
 		&vms.Reconciler{}, &vms.Work{}, &orphans.Sweeper{}, &clusters.Reconciler{},
 		&pools.Autoscaler{}, &warm.Reconciler{}, &changelogs.Reconciler{}, &buckets.Keeper{}, &buckets.Sweeper{},
 		&webhooks.Announcer{}, &webhooks.Courier{}, &webhooks.Sweeper{}, &drift.Reconciler{},
-		&upgrades.Checker{}, &upgrades.Follower{}, &upgrades.Roller{},
+		&upgrades.Checker{}, &upgrades.Follower{}, &upgrades.Roller{}, &trials.Reconciler{},
 	} {
 		check(reflect.TypeOf(r).String(), reflect.TypeOf(r))
 	}

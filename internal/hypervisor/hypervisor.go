@@ -304,6 +304,9 @@ type Description struct {
 	// OneTimePassword means that Target.Password is only needed until the host trusts
 	// our certificate, so that it must not be stored afterwards.
 	OneTimePassword bool
+	// TrialCost says what a trial node costs, such as money or a reboot, in words that follow "a trial will". Operators
+	// must accept that. It is empty if a trial only borrows some capacity.
+	TrialCost string
 	// Default selects this driver for hosts that are registered without naming one.
 	Default bool
 	// Settings are the keys of Target.Metadata that the driver understands.

@@ -158,11 +158,13 @@ type DataKey struct {
 	Key string `json:"key" doc:"A repository's password is the HMAC-SHA-256 of its id with this text, in hexadecimal."`
 }
 
-// Scratch marks a disk that a backup or a restore has created for its own work.
+// Scratch marks a disk that a backup, a restore or a trial has created for its own work.
 type Scratch struct {
 	JobID string `json:"jobId"`
 	// ClusterID is the cluster whose nodes may attach it.
 	ClusterID string `json:"clusterId,omitempty"`
+	// NodeID is the trial node that may attach it.
+	NodeID string `json:"nodeId,omitempty"`
 	// Free is set if it takes no quota, because the project ends up with no more disks than before.
 	Free bool `json:"free,omitempty"`
 	// Imported is set if the job, and not the reconciler of disks, creates it on its host.
@@ -170,7 +172,9 @@ type Scratch struct {
 }
 
 // IsFor reports whether a VM is a node that may attach the disk.
-func (s Scratch) IsFor(v *VM) bool { return s.ClusterID != "" && s.ClusterID == v.ClusterID }
+func (s Scratch) IsFor(v *VM) bool {
+	return s.NodeID == v.ID || s.ClusterID != "" && s.ClusterID == v.ClusterID
+}
 
 // DataRestore is a running restore of a data backup, or of a namespace. It has the id of its task.
 type DataRestore struct {

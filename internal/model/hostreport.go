@@ -19,6 +19,8 @@ type HostReport struct {
 	Role *HostRole `json:"role,omitempty"`
 	// Time is the host's clock in milliseconds since the Unix epoch, or 0 if it is unknown.
 	Time int64 `json:"time,omitempty"`
+	// TrialCost follows the words "a trial will".
+	TrialCost string `json:"trialCost,omitempty" example:"reboot the machine" doc:"What a trial node costs on this host, if anything. A trial then needs acceptCost."`
 
 	// Networks come from the driver, if it knows their addresses. The controller adds the other
 	// networks, the datastores and the subnets.
@@ -55,6 +57,7 @@ type Finding struct {
 	Severity Severity `json:"severity" enum:"OK,WARNING,ERROR"`
 	Message  string   `json:"message"`
 	Action   string   `json:"action,omitempty" doc:"What to do next."`
+	Log      string   `json:"log,omitempty" doc:"End of the console or of a log, without secrets."`
 }
 
 // Severity says how serious a finding is.

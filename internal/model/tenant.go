@@ -77,7 +77,7 @@ type Project struct {
 
 	Rules ClusterRules `json:"rules,omitzero" doc:"What the tenant's owner requires of its clusters."`
 
-	// WarmFor is set in the project of a warm pool. It is the tenant that the pool serves. A pool
+	// WarmFor is set in the project of a warm pool, or of a trial. It is the tenant that the pool serves. A pool
 	// for all tenants has its own id here, so placement treats it as one more tenant.
 	WarmFor string `json:"warmFor,omitempty" client:"-"`
 	// Quota is ResourceTicket in the form of Photon 1.2, added to answers.

@@ -16,6 +16,7 @@ import (
 func testVMs(t *testing.T, b *box) {
 	b.run(t, time.Minute, "flavor", "create", "-n", "ssd", "-k", "persistent-disk", "-c", "persistent-disk.cost 1 COUNT")
 	hosts := get[[]model.Host](t, b, "host", "list")
+	t.Run("trial node", func(t *testing.T) { testTrial(t, b, hosts[0].Name) })
 	image := get[[]model.Image](t, b, "image", "list")[0]
 	near := func(h model.Host) string { return "host:" + h.Name }
 	b.run(t, time.Minute, "disk", "create", "-n", "data", "-f", "ssd", "-c", "1", "-a", near(hosts[0]))

@@ -86,7 +86,7 @@ var rooms = [][]string{
 	{"internal/control/cluster/monitoring", "internal/control/cluster/imports", "internal/control/cluster/logins",
 		"internal/control/cluster/upgrades", "internal/control/cluster/servicing"},
 	{"internal/control/cluster/nodeaccess", "internal/control/cluster/solo", "internal/control/cluster/workloads", "internal/control/cluster/mounts"},
-	{"internal/control/cluster/databackups"},
+	{"internal/control/cluster/databackups", "internal/control/cluster/trials"},
 	{"internal/control/cluster/contents"},
 	{"internal/control/cluster/pools", "internal/control/cluster/warm", "internal/control/cluster/backups", "internal/control/cluster/photon"},
 	{"internal/control/cluster/losses", "internal/control/cluster/deleted", "internal/control/cluster/datarestores"},

@@ -350,6 +350,7 @@ export const t = {
       CREATE_BACKUP: "Pleiad discards the backup.",
       CREATE_VM: "Pleiad deletes the VM.",
       CREATE_DISK: "Pleiad deletes the disk.",
+      TRY_HOST: "Pleiad deletes the trial node.",
       ENTER_MAINTENANCE_MODE: "The host returns to service. Nodes that have moved do not come back.",
     } as Partial<Record<string, string>>,
   },

@@ -18,29 +18,34 @@ import (
 
 func hostCheck(s *kit.Session) *cobra.Command {
 	var h HostFlags
+	var trial trialFlags
 	c := &cobra.Command{
 		Use: "check [ID|NAME]", Short: "Check whether Pleiad can use a host", Args: kit.Args(0, 1), ValidArgsFunction: nouns.Hosts.Complete(s),
 		Long: `Check a host's privileges, clock, networks, datastores and images. Name a registered host, or
 describe a new one with the flags of "host create". The exit code is 1 if the check finds errors.
 
 The check creates no VMs, disks or images. If you pass a trust token, the host trusts the
-server from then on.`,
+server from then on.
+
+With --trial, the server also copies a node image to a registered host, starts a node, has it
+write to a new disk, reaches it at a floating address, and deletes the node and the disk. It
+asks first if that costs money or a reboot. The report has no passwords or keys.`,
 		Example: `  pleiad host check rack1-a
+  pleiad host check rack1-a --trial
   pleiad host check --driver vsphere --address vcenter.example -m datacenter=east,cluster=prod`,
 	}
 	check := func(ctx context.Context, api *client.Client, args []string) (none types.HostReport, err error) {
 		described := false
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) { described = described || f.Changed && f.Annotations[kit.HeadingAnnotation] != nil })
+		if err := trial.validate(args); err != nil {
+			return none, err
+		}
 		if err := h.clouds.apply(&h); err != nil {
 			return none, err
 		}
 		switch {
 		case len(args) == 1 && !described:
-			found, err := nouns.Hosts.Resolve(ctx, s, args[0])
-			if err != nil {
-				return none, err
-			}
-			return api.Hosts.Check(ctx, found.ID)
+			return checkRegistered(ctx, s, api, args[0], trial)
 		case len(args) == 1 || h.Spec.Address == "":
 			return none, kit.Usagef("either name a registered host, or describe a new one with --address and other flags")
 		}
@@ -63,7 +68,35 @@ server from then on.`,
 		return ReportFailure(report)
 	})
 	h.add(s, c)
+	trial.add(c.Flags())
 	return c
+}
+
+// checkRegistered runs no trial after errors, because it would only repeat them at a cost.
+func checkRegistered(ctx context.Context, s *kit.Session, api *client.Client, name string, trial trialFlags) (none types.HostReport, _ error) {
+	host, err := nouns.Hosts.Resolve(ctx, s, name)
+	if err != nil {
+		return none, err
+	}
+	spec, err := trial.spec(ctx, s)
+	if err != nil {
+		return none, err
+	}
+
+	report, err := api.Hosts.Check(ctx, host.ID)
+	if err != nil || !trial.wanted {
+		return report, err
+	}
+	if ReportFailure(report) != nil {
+		skipped := types.Finding{Check: "trial", Severity: types.SeverityWarning, Message: "not run, because of the errors above"}
+		report.Findings = append(report.Findings, skipped)
+		return report, nil
+	}
+
+	tried, err := Trial(ctx, s, api, host, report.TrialCost, spec)
+	report.Findings, report.Subnets = append(report.Findings, tried...), nil
+
+	return report, err
 }
 
 // ReportFailure returns an error if a check has found any.
@@ -102,6 +135,11 @@ func PrintReport(p *kit.Printer, report types.HostReport, prefix string) error {
 	}
 	if err := kit.PrintTable(p, findingColumns, rows); err != nil {
 		return err
+	}
+	for _, f := range report.Findings {
+		if f.Log != "" {
+			p.Say("\nThe node's last output:\n\n%s", kit.Printable(f.Log))
+		}
 	}
 	if len(report.Choices) > 0 {
 		p.Say("\nValues for --%smetadata:", prefix)

@@ -30,6 +30,24 @@ func (p *Prompter) ConfirmDataLoss(action string) error {
 	return p.Confirm(action)
 }
 
+// ConfirmCost asks before something costs money or a reboot. A script needs --yes.
+func (p *Prompter) ConfirmCost(action string) error {
+	if !p.AssumeYes && !p.canAsk() {
+		return Usagef("not confirmed: use --yes to %s", action)
+	}
+	return p.Confirm(action)
+}
+
+// Offer asks a person at a terminal about something optional. It takes no answer from a pipe, whose lines are meant for other questions.
+func (p *Prompter) Offer(question string) bool {
+	if !p.Interactive || !isTerminal(p.in) {
+		return false
+	}
+
+	yes, err := p.YesNo(question, question)
+	return err == nil && yes
+}
+
 func (p *Prompter) warnUnasked(action string) {
 	fmt.Fprintf(p.Out, "Warning: nobody was asked, and this will %s. Pass --yes to confirm that in scripts.\n", action)
 }

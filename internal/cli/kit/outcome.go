@@ -60,6 +60,7 @@ var outcomes = map[string]string{
 	"START_CA_ROTATION":                 "Started to replace the CA of %s",
 	"SYNC_HOSTS_CONFIG":                 "Refreshed the hosts of %s",
 	"TRIGGER_CLUSTER_MAINTENANCE":       "Ran the maintenance of %s",
+	"TRY_HOST":                          "A trial node has run on %s",
 	"UPDATE_DEPLOYMENT_SECURITY_GROUPS": "Set the security groups of %s",
 	"UPDATE_IMAGE_DATASTORES":           "Set the image datastores of %s",
 	"UPDATE_QUOTA":                      "Changed the quota of %s",

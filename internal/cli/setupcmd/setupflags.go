@@ -48,6 +48,7 @@ func (o *setupFlags) addFlags(s *kit.Session, c *cobra.Command) {
 		f.StringVar(&o.host.PasswordFile, "host-password-file", "", "`FILE` with the password or trust token")
 		f.StringVar(&spec.Fingerprint, "host-fingerprint", "", "`SHA256` of the host's certificate or SSH key")
 		f.StringArrayVar((*[]string)(&o.host.Metadata), "host-metadata", nil, "`KEY=VALUE` settings of the driver, comma separated")
+		f.BoolVar(&o.plan.Trial, "trial", false, "run a trial node on the host before the cluster, as \"host check --trial\" does")
 		hostcmd.AddOvercommitFlag(f, &spec.CPUOvercommit, "the installation's setting")
 	})
 	kit.Must(c.RegisterFlagCompletionFunc("host-driver", kit.CompleteSupported(s, func(i *types.Info) []string { return i.Drivers })))

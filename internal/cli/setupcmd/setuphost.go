@@ -83,3 +83,22 @@ func (u *setupHost) Register(ctx context.Context, api *client.Client) (err error
 	_, err = setupProgress{u.Tasks}.Await(ctx, *task)
 	return err
 }
+
+func (u *setupHost) OfferTrial() bool {
+	return u.Prompt.Offer("Run a trial node first, to find what the host is missing [y/n]? ")
+}
+
+func (u *setupHost) Try(ctx context.Context, api *client.Client, host types.Host, spec types.HostTrialSpec) error {
+	checked, err := api.Hosts.Check(ctx, host.ID)
+	if err != nil {
+		return err
+	}
+
+	findings, err := hostcmd.Trial(ctx, u.Session, api, kit.Ref{ID: host.ID, Name: host.Name}, checked.TrialCost, spec)
+	if err != nil {
+		return err
+	}
+
+	report := types.HostReport{Findings: findings}
+	return errors.Join(hostcmd.PrintReport(&kit.Printer{W: u.Env.Stderr}, report, u.host.Prefix), hostcmd.ReportFailure(report))
+}

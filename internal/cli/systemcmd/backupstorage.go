@@ -13,6 +13,7 @@ import (
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/backupcmd"
 	"github.com/pleiad/pleiad/internal/cli/clustercmd"
+	"github.com/pleiad/pleiad/internal/cli/hostcmd"
 	"github.com/pleiad/pleiad/internal/cli/kit"
 )
 
@@ -45,6 +46,7 @@ func backupStorageCommand(s *kit.Session) *cobra.Command {
 		backupcmd.BackupStorageKey(s),
 		command("show", "Show where backups go", nil),
 		backupStorageSet(s),
+		backupStorageCheck(s),
 		command("save", "Back up the server's store to the bucket now", client.System.SaveStore),
 		command("unset", "Stop sending new backups to a bucket", client.System.UnsetBackupStorage))
 }
@@ -55,6 +57,30 @@ func showBackupStorage(ctx context.Context, s *kit.Session, api *client.Client) 
 		return err
 	}
 	return kit.PrintObject(s.Out, backupStorageColumns, *storage)
+}
+
+func backupStorageCheck(s *kit.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: "check", Short: "Try all that backups do with the bucket", Args: kit.Args(0, 0),
+		Long: `Have the server list, write, read and delete a file in the bucket, also one of several parts.
+The exit code is 1 if that fails. The report has no keys.`,
+		RunE: s.Run(func(ctx context.Context, api *client.Client, _ []string) error {
+			tried, err := api.System.CheckBackupStorage(ctx)
+			if err != nil {
+				return err
+			}
+
+			report := types.HostReport{Findings: tried.Findings}
+			if err := hostcmd.PrintReport(s.Out, report, ""); err != nil {
+				return err
+			}
+			if hostcmd.ReportFailure(report) != nil {
+				return types.Errorf(types.CodeBackupStorage, "backups to this bucket would fail")
+			}
+
+			return nil
+		}),
+	}
 }
 
 func backupStorageSet(s *kit.Session) *cobra.Command {
@@ -88,7 +114,11 @@ All backups are useless without the server's file seal.key. Keep a copy of it el
 		d := kit.Destructive{Action: "change the backup storage", Send: func(api *client.Client) (*types.Task, error) {
 			return api.System.SetBackupStorage(ctx, spec)
 		}}
-		if _, err := d.AskingIfNeeded(ctx, s, api); err != nil {
+		task, err := d.AskingIfNeeded(ctx, s, api)
+		if err != nil {
+			return err
+		}
+		if _, err := s.Tasks.Follow(ctx, *task, ""); err != nil { // it shows the warnings
 			return err
 		}
 		if current.URL == "" && s.Out.Format == kit.FormatTable {

@@ -16,7 +16,7 @@ type clusterStep struct{ *run }
 func (r clusterStep) ensureCluster(ctx context.Context) error {
 	if r.plan.SkipCluster {
 		r.Terminal.Say("Skipped: --cluster is empty")
-		return nil
+		return r.tryHost(ctx, false)
 	}
 	all, err := r.server.API.Clusters.List(ctx, r.result.ProjectID)
 	if err != nil {
@@ -26,6 +26,10 @@ func (r clusterStep) ensureCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := r.tryHost(ctx, cluster == nil); err != nil {
+		return err
+	}
+
 	var task *types.Task
 	switch {
 	case cluster == nil:

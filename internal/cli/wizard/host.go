@@ -39,22 +39,27 @@ func (r *run) hostIsNew(ctx context.Context, known []types.Host) (bool, error) {
 	return host == nil, err
 }
 
-// inspectHost checks the host that the flags describe, or else the first one that is ready.
-func (r *run) inspectHost(ctx context.Context) (none types.HostReport, _ error) {
+// chosenHost returns the host that the flags describe, or else the first one that is ready.
+func (r *run) chosenHost(ctx context.Context) (*types.Host, error) {
 	known, err := r.server.API.Hosts.All(ctx)
 	if err != nil {
-		return none, err
+		return nil, err
 	}
-	host, err := r.Host.Find(ctx, r.server.API, known)
+	if host, err := r.Host.Find(ctx, r.server.API, known); err != nil || host != nil {
+		return host, err
+	}
+
+	i := slices.IndexFunc(known, func(h types.Host) bool { return h.State == types.HostReady })
+	if i < 0 {
+		return nil, r.blocked(types.SetupHost)
+	}
+	return &known[i], nil
+}
+
+func (r *run) inspectHost(ctx context.Context) (none types.HostReport, _ error) {
+	host, err := r.chosenHost(ctx)
 	if err != nil {
 		return none, err
-	}
-	if host == nil {
-		i := slices.IndexFunc(known, func(h types.Host) bool { return h.State == types.HostReady })
-		if i < 0 {
-			return none, r.blocked(types.SetupHost)
-		}
-		host = &known[i]
 	}
 	return r.server.API.Hosts.Check(ctx, host.ID)
 }

@@ -26,6 +26,9 @@ type Plan struct {
 	Tenant, Project string
 	Limits          []types.QuotaLineItem // of both the tenant and the project
 
+	// Trial runs a trial node before the cluster, without offering it first.
+	Trial bool
+
 	Cluster     string
 	SkipCluster bool
 	Workers     int

@@ -89,6 +89,10 @@ type Host interface {
 	// Register asks for missing settings, registers the host, and waits for the task. If it fails,
 	// it forgets the user's answers.
 	Register(ctx context.Context, api *client.Client) error
+	// OfferTrial reports whether a person wants a trial node.
+	OfferTrial() bool
+	// Try runs a trial node on a host, and prints what has worked. It asks first if that has a cost.
+	Try(ctx context.Context, api *client.Client, host types.Host, spec types.HostTrialSpec) error
 }
 
 // Workstation has the user's files on this machine.

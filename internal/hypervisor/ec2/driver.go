@@ -18,6 +18,7 @@ var _ hypervisor.Inspector = Connector{}
 func (Connector) Describe() hypervisor.Description {
 	return hypervisor.Description{
 		ImageFormats: []string{imageFormat}, Unsupported: unsupported, Settings: allSettings, NetworksSetting: subnetSetting.Key,
+		TrialCost:  "run an instance and two volumes for some minutes, and store the image as a snapshot, all of which AWS bills",
 		Recognizes: func(t hypervisor.Target) bool { return amazon.MatchString(strings.ToLower(t.Address)) },
 	}
 }

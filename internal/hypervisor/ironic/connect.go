@@ -36,6 +36,7 @@ var _ hypervisor.Inspector = Connector{}
 func (Connector) Describe() hypervisor.Description {
 	return hypervisor.Description{
 		ImageFormats: []string{imageFormat}, Unsupported: unsupported, Settings: []model.HostSetting{classSetting, imageURLSetting},
+		TrialCost: "overwrite and reboot a free machine, which Ironic then cleans; that can take hours",
 	}
 }
 

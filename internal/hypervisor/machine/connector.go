@@ -41,6 +41,7 @@ func (*Connector) Describe() hypervisor.Description {
 	return hypervisor.Description{
 		ImageFormats: []string{imageFormat},
 		Unsupported:  unsupported,
+		TrialCost:    "reboot the machine",
 		Settings:     []model.HostSetting{{Key: settingFloating, Help: "false if the network does not let the machine take further addresses, as with most rented servers"}},
 	}
 }

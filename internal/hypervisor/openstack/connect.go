@@ -25,6 +25,7 @@ var _ hypervisor.Inspector = Connector{}
 func (Connector) Describe() hypervisor.Description {
 	return hypervisor.Description{
 		ImageFormats: []string{imageFormat}, Unsupported: unsupported, Settings: allSettings, NetworksSetting: networksSetting.Key,
+		TrialCost: "run a server and a volume for some minutes, and store the image, all of which the cloud may bill",
 	}
 }
 

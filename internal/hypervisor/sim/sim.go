@@ -60,6 +60,8 @@ type Fleet struct {
 	Load func(hypervisor.VMSpec) hypervisor.Usage
 	// LongTasks makes CreateVM record the task "create-ID" before it runs the hook.
 	LongTasks bool
+	// TrialCost is that of the description.
+	TrialCost string
 
 	mu     sync.RWMutex
 	hosts  map[string]*Host
@@ -117,7 +119,9 @@ func Fingerprint(name string) string {
 
 // Describe implements hypervisor.Connector. Hosts accept every image format and check the
 // password each time.
-func (f *Fleet) Describe() hypervisor.Description { return hypervisor.Description{Default: true} }
+func (f *Fleet) Describe() hypervisor.Description {
+	return hypervisor.Description{Default: true, TrialCost: f.TrialCost}
+}
 
 // Connect implements hypervisor.Connector. The address is sim:NAME or NAME.
 func (f *Fleet) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {

@@ -133,14 +133,14 @@ func (h Health) LostReason(problem string) string {
 // grace returns how long a node whose VM still exists may be silent before it is replaced.
 func (h Health) grace() time.Duration {
 	if h.node.HostRestarts {
-		return max(restartGrace, h.bootTime())
+		return max(restartGrace, BootTime(h.node.BootsSlowly))
 	}
-	return max(lostAfter, h.bootTime())
+	return max(lostAfter, BootTime(h.node.BootsSlowly))
 }
 
-// bootTime returns how long a node that has been started may be silent.
-func (h Health) bootTime() time.Duration {
-	if h.node.BootsSlowly {
+// BootTime returns how long a node that has been started may be silent.
+func BootTime(bootsSlowly bool) time.Duration {
+	if bootsSlowly {
 		return slowBoot
 	}
 	return maxSilence
@@ -166,7 +166,7 @@ func (h Health) BrokenReason() string {
 	case h.view.Cluster.TaskID != "":
 	case h.node.VM.State == model.VMError && h.age() >= brokenAfter:
 		return "it could not be created"
-	case h.node.VM.State == model.VMStarted && h.overdue() >= h.bootTime():
+	case h.node.VM.State == model.VMStarted && h.overdue() >= BootTime(h.node.BootsSlowly):
 		return cmp.Or(h.HostFault(), "it has not reported for "+FormatMinutes(silence))
 	}
 	return ""

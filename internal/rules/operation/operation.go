@@ -66,6 +66,7 @@ var All = []Operation{
 
 	{Name: model.OpEnterMaintenance, Title: "evacuation of a host", Route: "POST /v1/hosts/{id}/enter_maintenance",
 		Cancel: "return the host to service"},
+	{Name: model.OpTryHost, Title: "trial of a host", Route: "POST /v1/hosts/{id}/trial", Cancel: "delete the trial node"},
 	{Name: model.OpRollOutImage, Title: "rollout of an image", Route: "POST /v1/images/{id}/roll_out",
 		Cancel: "start no more upgrades, and let the running ones finish"},
 	{Name: model.OpCreateVM, Title: "creation of a VM", Route: "POST /v1/projects/{id}/vms", Cancel: "delete the VM"},

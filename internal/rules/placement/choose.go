@@ -126,7 +126,7 @@ func (f *Fleet) attempt(r Request, source rand.Source, tight, overSpares bool) (
 		if err != nil {
 			return nil, err
 		}
-		p.Yields = r.Yields
+		p.Yields, p.Trial = r.Yields, r.Trial
 		places[i] = p
 	}
 	return places, nil

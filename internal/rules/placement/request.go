@@ -21,6 +21,8 @@ type Request struct {
 	Yields bool
 	// InAdvance is set if nobody waits for the nodes, so that they take no space from what was deleted.
 	InAdvance bool
+	// Trial is set if only Pleiad uses the nodes. They go where those of the tenant could, but the tenant is not root on them.
+	Trial bool
 }
 
 // Node is a VM that needs a place. Empty requirements match any host.
@@ -107,8 +109,8 @@ type Placement struct {
 	CopyImage bool
 	// SpareID is the spare that becomes the node, if any. It already has most of Resources.
 	SpareID string
-	// Yields is that of the request, and Follows that of the node.
-	Yields, Follows bool
+	// Yields and Trial are those of the request, and Follows that of the node.
+	Yields, Trial, Follows bool
 	// Purges is set by a caller that found room only with the space of deleted objects.
 	Purges bool
 }

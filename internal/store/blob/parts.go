@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/md5"
-	"crypto/rand"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 
@@ -32,37 +30,6 @@ func (b *Bucket) ForFilesOf(size int64) *Bucket {
 	sized.partSize = min(max(size/usable+1, defaultPart), largestPart)
 	return &sized
 }
-
-// TryParts stores a file in three parts, reads it back, and deletes it.
-func (b *Bucket) TryParts(ctx context.Context, key string) (err error) {
-	content := make([]byte, 2*smallestPart+1024)
-	rand.Read(content)
-
-	small := *b
-	small.partSize = smallestPart
-	if err := small.Put(ctx, key, bytes.NewReader(content)); err != nil {
-		return err
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
-		defer cancel()
-		err = errors.Join(err, b.Delete(ctx, key))
-	}()
-
-	file, err := b.Open(ctx, key)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-
-	stored, err := io.ReadAll(io.LimitReader(file, int64(len(content))+1))
-	if err == nil && !bytes.Equal(stored, content) {
-		return errChangedContent
-	}
-	return err
-}
-
-var errChangedContent = errors.New("a file that was sent in parts came back with other content")
 
 func (b *Bucket) putParts(ctx context.Context, object, upload string, p *part) error {
 	var done []minio.CompletePart

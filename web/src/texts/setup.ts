@@ -41,6 +41,7 @@ export const setupTexts = {
     tenantAndProject: "Create tenant and project",
     quotaHint: "The suggested quota is the capacity of your hosts. You can change it later.",
     noCluster: "No cluster exists yet",
+    tryHost: "Try the host first",
     allOptions: "Open the form with all options",
     clusterIs: (name: string, state: string) => `${name}: ${state}`,
     ready: (name: string) => `${name} is ready`,

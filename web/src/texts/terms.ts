@@ -103,6 +103,7 @@ export const terms: Dictionary = {
   SET_PORT_GROUPS: "Set subnet's networks",
   SUSPEND_HOST: "Stop placing VMs",
   SYNC_HOSTS_CONFIG: "Check all hosts",
+  TRY_HOST: "Run a trial node",
   TRIGGER_CLUSTER_MAINTENANCE: "Check and repair cluster",
   UPDATE_DEPLOYMENT: "Change settings",
   UPDATE_DEPLOYMENT_SECURITY_GROUPS: "Set administrator groups",

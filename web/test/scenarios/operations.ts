@@ -53,6 +53,7 @@ export default [
       await see(card(page, "Recent activity"), "Read the host's state");
       await button(page, "Check").click();
       await see(dialog, /checks? passed/);
+      await button(dialog, "Run a trial node").waitFor();
       await checkAccessibility(page, "dialog");
       await button(dialog, "Close").click();
 

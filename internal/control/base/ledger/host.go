@@ -43,7 +43,13 @@ func (l *Ledger) TakeCapacity(tx *store.Tx, places []placement.Placement) error 
 				return err
 			}
 		}
-		if err := cmp.Or(HostUsages.Put(tx, u), keepFor(tx, h, tenant.ID)); err != nil {
+		if err := HostUsages.Put(tx, u); err != nil {
+			return err
+		}
+		if p.Trial {
+			continue
+		}
+		if err := keepFor(tx, h, tenant.ID); err != nil {
 			return err
 		}
 	}

@@ -54,8 +54,7 @@ func (c *Planner) AddSolo(ctx context.Context, w tasks.Writer, p *model.Project,
 	}
 	err := c.Ledger.Place(ctx, wanted, func(places []placement.Placement) error {
 		return w.UpdateLedgers(ctx, func(tx *store.Tx) error {
-			v = r.newVMs(places)[0]
-			v.ClusterID, v.Tags, v.Hardened, v.Benchmark = "", nil, false, ""
+			v = r.newSolo(places)
 			if err := reserveSolo(tx, r, v, places); err != nil {
 				return err
 			}
@@ -66,6 +65,14 @@ func (c *Planner) AddSolo(ctx context.Context, w tasks.Writer, p *model.Project,
 		})
 	})
 	return v, err
+}
+
+// newSolo returns the record of the request's only node, without addresses.
+func (r *Request) newSolo(places []placement.Placement) *model.VM {
+	v := r.newVMs(places)[0]
+	v.ClusterID, v.Tags, v.Hardened, v.Benchmark = "", nil, false, ""
+
+	return v
 }
 
 func reserveSolo(tx *store.Tx, r *Request, v *model.VM, places []placement.Placement) error {

@@ -29,11 +29,7 @@ const (
 	freeAddresses = 10
 )
 
-// bootSteps wait for the services that the image starts by itself, such as the container runtime. A
-// unit that has failed makes systemctl fail too, but is no reason to refuse the node.
-var bootSteps = []plan.Step{{ID: "spare-boot", Title: "Wait until the system has started", Command: &plan.Command{
-	Argv: []string{"sh", "-c", `systemctl is-system-running --wait | grep -qxE 'running|degraded'`}, TimeoutSeconds: 300,
-}}}
+var bootSteps = []plan.Step{nodes.BootStep}
 
 // spareKeeper is one pass over a pool of spare nodes.
 type spareKeeper struct {

@@ -10,8 +10,6 @@ import (
 	"io"
 	"io/fs"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -22,13 +20,7 @@ import (
 	"github.com/pleiad/pleiad/internal/store/blob"
 )
 
-const (
-	markerFile   = "pleiad.json"
-	checkFile    = "pleiad.check"
-	checkTimeout = 25 * time.Second
-	// partsTimeout allows for a line of 12 Mbit/s.
-	partsTimeout = 15 * time.Second
-)
+const markerFile = "pleiad.json"
 
 // Service changes where backups go.
 type Service struct {
@@ -57,13 +49,13 @@ func (s *Service) SetBackupStorage(ctx context.Context, spec model.BackupStorage
 	if err != nil {
 		return nil, err
 	}
-	id, err := s.claim(ctx, spec)
+	id, warnings, err := s.tryAndClaim(ctx, spec)
 	if _, forUsers := errors.AsType[*model.Error](err); forUsers {
 		return nil, err
 	} else if err != nil {
 		return nil, blob.Explain(err)
 	}
-	return s.replace(ctx, "SET_BACKUP_STORAGE", &record{ID: id, Spec: spec})
+	return s.replace(ctx, "SET_BACKUP_STORAGE", &record{ID: id, Spec: spec}, warnings...)
 }
 
 // UnsetBackupStorage keeps new backups on the servers.
@@ -73,19 +65,26 @@ func (s *Service) UnsetBackupStorage(ctx context.Context) (*model.Task, error) {
 
 // SaveStore backs up the store to the bucket now.
 func (s *Service) SaveStore(ctx context.Context) (*model.Task, error) {
-	b, err := current(s.Store)
+	b, err := required(s.Store)
 	if err != nil {
 		return nil, err
-	}
-	if b.ID == "" {
-		return nil, model.Errorf(model.CodeStateError, "no bucket is set for backups").
-			WithAction("run 'pleiad backup-storage set URL', or write a file with 'pleiad backup FILE'")
 	}
 	started := s.Clock()
 	if err := s.save(ctx, b.ID, started); err != nil {
 		return nil, blob.Explain(err)
 	}
 	return s.change(ctx, "SAVE_STORE", func(tx *store.Tx) error { return noteSaved(tx, b.ID, started, nil) })
+}
+
+// required returns the current bucket, or an error if there is none.
+func required(r store.Reader) (*record, error) {
+	b, err := current(r)
+	if err == nil && b.ID == "" {
+		err = model.Errorf(model.CodeStateError, "no bucket is set for backups").
+			WithAction("run 'pleiad backup-storage set URL', or write a file with 'pleiad backup FILE'")
+	}
+
+	return b, err
 }
 
 // complete validates a spec, and fills its gaps from a known bucket with the same URL. A stored key
@@ -118,22 +117,32 @@ type marker struct {
 	ID           string `json:"id"`
 }
 
-// claim marks a bucket as this installation's, and returns its id. Two installations in one place
-// would delete each other's backups of the store.
-func (s *Service) claim(ctx context.Context, spec model.BackupStorageSpec) (string, error) {
+// tryAndClaim returns the id of a bucket that passes its trial.
+func (s *Service) tryAndClaim(ctx context.Context, spec model.BackupStorageSpec) (id string, warnings []model.Error, err error) {
 	if s.Offline {
-		return s.assumeClaimed(spec.URL)
+		id, err = s.assumeClaimed(spec.URL)
+		return id, nil, err
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	bucket, err := blob.NewBucket(spec)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	if err := s.try(ctx, bucket); err != nil {
-		return "", err
+
+	tried := try(ctx, bucket)
+	if tried.failure != nil {
+		return "", nil, tried.failure
 	}
+
+	id, err = s.claim(ctx, bucket, spec.URL)
+	return id, tried.warnings, err
+}
+
+// claim marks a bucket as this installation's, and returns its id. Two installations in one place
+// would delete each other's backups of the store.
+func (s *Service) claim(ctx context.Context, bucket *blob.Bucket, url string) (string, error) {
 	m, err := readMarker(ctx, bucket)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -143,7 +152,7 @@ func (s *Service) claim(ctx context.Context, spec model.BackupStorageSpec) (stri
 	case err != nil:
 		return "", err
 	case m.Installation != s.Installation || uuid.Validate(m.ID) != nil:
-		return "", model.Errorf(model.CodeStateError, "%s has the backups of another installation", spec.URL).
+		return "", model.Errorf(model.CodeStateError, "%s has the backups of another installation", url).
 			WithAction("add another folder to the URL; to bring that installation back, use 'pleiad restore URL'")
 	}
 	return m.ID, nil
@@ -160,28 +169,6 @@ func (s *Service) assumeClaimed(url string) (string, error) {
 	return tasks.NewID(), err
 }
 
-// try lists, writes and deletes. It lists first, because some servers create a bucket that is written to.
-func (s *Service) try(ctx context.Context, bucket *blob.Bucket) error {
-	if _, err := bucket.List(ctx, storeFolder); err != nil {
-		return err
-	}
-	if err := bucket.Put(ctx, checkFile, strings.NewReader(checkFile)); err != nil {
-		return err
-	}
-	if err := bucket.Delete(ctx, checkFile); err != nil {
-		return err
-	}
-
-	limited, cancel := context.WithTimeout(ctx, partsTimeout)
-	defer cancel()
-	err := bucket.TryParts(limited, checkFile)
-	if err != nil && limited.Err() != nil && ctx.Err() == nil { // a slow line is no reason to refuse the bucket
-		s.Log.Warn("the bucket is too slow to try a multipart upload; take a backup of more than 16 MiB to test it", "error", err)
-		return nil
-	}
-	return err
-}
-
 func readMarker(ctx context.Context, bucket *blob.Bucket) (m marker, err error) {
 	file, err := bucket.Open(ctx, markerFile)
 	if err != nil {
@@ -195,7 +182,7 @@ func readMarker(ctx context.Context, bucket *blob.Bucket) (m marker, err error) 
 }
 
 // replace makes next the current bucket. It may be nil.
-func (s *Service) replace(ctx context.Context, operation string, next *record) (*model.Task, error) {
+func (s *Service) replace(ctx context.Context, operation string, next *record, warnings ...model.Error) (*model.Task, error) {
 	return s.change(ctx, operation, func(tx *store.Tx) error {
 		last, err := current(tx)
 		if err != nil {
@@ -212,11 +199,12 @@ func (s *Service) replace(ctx context.Context, operation string, next *record) (
 		}
 		next.Spec.LimitGB = cmp.Or(next.Spec.LimitGB, last.Spec.LimitGB, model.DefaultBucketLimitGB)
 		return records.Put(tx, next)
-	})
+	}, warnings...)
 }
 
-func (s *Service) change(ctx context.Context, operation string, change func(*store.Tx) error) (*model.Task, error) {
+func (s *Service) change(ctx context.Context, operation string, change func(*store.Tx) error, warnings ...model.Error) (*model.Task, error) {
 	task := s.CompletedTask(operation, model.Entity{ID: deployment.ID, Kind: "deployment"})
+	task.Steps[0].Warnings = warnings
 	return task, s.Update(ctx, func(tx *store.Tx) error {
 		if err := change(tx); err != nil {
 			return err

@@ -69,7 +69,7 @@ func (s *Service) Create(ctx context.Context, d *model.Disk, where placement.Nod
 	task := s.NewTask(opCreate, model.Entity{ID: d.ID, Kind: Kind}, stepReserve, opCreate)
 	task.ProjectID, task.TenantID = p.ID, p.TenantID
 	tasks.SetStep(task, stepReserve, model.TaskCompleted, cost.String(), nil, s.Now())
-	request := placement.Request{Tenant: placement.Tenant{ID: p.TenantID}, Nodes: []placement.Node{where}}
+	request := placement.Request{Tenant: placement.Tenant{ID: p.Occupant()}, Nodes: []placement.Node{where}, Trial: d.Scratch.NodeID != ""}
 	return task, s.Ledger.Place(ctx, request, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {
 			if err := s.reserve(tx, *d, places); err != nil || d.IsScratch() {

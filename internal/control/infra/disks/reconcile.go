@@ -236,7 +236,7 @@ func (r *Reconciler) setCondition(ctx context.Context, w *reconcile.Writer, id, 
 			return store.IgnoreNotFound(err)
 		}
 		d.Conditions = model.SetCondition(d.Conditions, model.Condition{
-			Type: condition, Status: "False", Reason: string(cause.Code), Message: cause.Message, Time: r.Now(),
+			Type: condition, Status: "False", Reason: string(cause.Code), Message: cause.Message, Action: cause.Action, Time: r.Now(),
 		})
 		return store.Disks.Put(tx, d)
 	})

@@ -66,6 +66,7 @@ func (s *Service) examine(ctx context.Context, h model.Host, l login) (report, e
 		}
 		return r, err
 	}
+	r.TrialCost = l.connector.Describe().TrialCost
 	r.add("hypervisor", model.SeverityOK, "", "%s", h.Facts.Hypervisor)
 	r.addError("isolation", model.SeverityError, checkIsolation(&h))
 	r.examineTenants(s.Store, &h)

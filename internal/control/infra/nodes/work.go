@@ -112,3 +112,9 @@ func Work(r store.Reader, id string, now int64) ([]model.Span, error) {
 	}
 	return slices.Concat(past.Launch, []model.Span{boot}, past.Steps, current), store.IgnoreNotFound(err)
 }
+
+// BootStep waits for the services that the image starts by itself, such as the container runtime. A unit that has
+// failed makes systemctl fail too, but is no reason to refuse the node.
+var BootStep = plan.Step{ID: "spare-boot", Title: "Wait until the system has started", Command: &plan.Command{
+	Argv: []string{"sh", "-c", `systemctl is-system-running --wait | grep -qxE 'running|degraded'`}, TimeoutSeconds: 300,
+}}

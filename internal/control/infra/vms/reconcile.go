@@ -24,8 +24,8 @@ const (
 	// stopGrace is the shutdown grace period, in seconds, of a VM that is being deleted. Such a VM
 	// has nothing to save.
 	stopGrace = 0
-	// conditionCreated is False while attempts to create a VM fail.
-	conditionCreated = "Created"
+	// ConditionCreated is False while attempts to create a VM fail.
+	ConditionCreated = "Created"
 	// ConditionPresent is False while the host of a started VM says that it has no such VM.
 	ConditionPresent = "Present"
 	// ConditionRunning exists, and is False, while the host says that a VM that should run does not.
@@ -149,7 +149,7 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, v *model.V
 	}
 	cause := r.Explain(err)
 	// Count from the first failure, because a slow image copy or clone is not one.
-	failing := cmp.Or(model.ConditionOf(v.Conditions, conditionCreated).Time, r.Now())
+	failing := cmp.Or(model.ConditionOf(v.Conditions, ConditionCreated).Time, r.Now())
 	if hosts.IsFinal(cause.Code) || r.Now()-failing > hosts.CreateDeadline.Milliseconds() {
 		r.Log.Error("cannot create VM", "vm", v.ID, "host", v.Host, "error", err)
 		failed := func(v *model.VM) { v.State, v.Error, v.HostTask = model.VMError, cause, "" }
@@ -162,7 +162,7 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, v *model.V
 		})
 	}
 	// The error may be temporary. Show it in a condition and retry.
-	return errors.Join(err, r.setCondition(ctx, w, v.ID, conditionCreated, cause), r.showRetry(ctx, w, v, cause))
+	return errors.Join(err, r.setCondition(ctx, w, v.ID, ConditionCreated, cause), r.showRetry(ctx, w, v, cause))
 }
 
 // showRetry tells those who wait for a standalone VM why its creation takes long.
@@ -317,7 +317,7 @@ func (r *Reconciler) setCondition(ctx context.Context, w *reconcile.Writer, id, 
 			return store.IgnoreNotFound(err)
 		}
 		v.Conditions = model.SetCondition(v.Conditions, model.Condition{
-			Type: condition, Status: "False", Reason: string(cause.Code), Message: cause.Message, Time: r.Now(),
+			Type: condition, Status: "False", Reason: string(cause.Code), Message: cause.Message, Action: cause.Action, Time: r.Now(),
 		})
 		return store.VMs.Put(tx, v)
 	})

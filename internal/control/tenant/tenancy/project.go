@@ -243,7 +243,8 @@ func leaveBackups(tx *store.Tx, p *model.Project, now int64) error {
 // ticketOf returns the ticket that a project has a share of.
 func ticketOf(tx *store.Tx, p *model.Project) (*model.ResourceTicket, error) {
 	if p.WarmFor != "" {
-		return nil, model.Errorf(model.CodeStateError, "project %s belongs to a warm pool", p.Name).WithAction("resize or delete the warm pool instead")
+		return nil, model.Errorf(model.CodeStateError, "project %s belongs to a warm pool, or to the trial of a host", p.Name).
+			WithAction("resize or delete the warm pool instead, or cancel the trial's task")
 	}
 	return store.ResourceTickets.Get(tx, p.ResourceTicket.TenantTicketID)
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
 	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/model"
@@ -88,6 +89,25 @@ func (s *Server) RefuseParts() { s.front.refusesParts.Store(true) }
 
 // Break makes it refuse all later requests.
 func (s *Server) Break() { s.front.broken.Store(true) }
+
+// KeepVersions turns versioning on. A lifecycle rule expires old versions after so many days, unless that is 0.
+func (s *Server) KeepVersions(t testing.TB, days int) {
+	t.Helper()
+	must(t, s.client.EnableVersioning(t.Context(), bucket))
+	if days == 0 {
+		return
+	}
+
+	expiry := lifecycle.NoncurrentVersionExpiration{NoncurrentDays: lifecycle.ExpirationDays(days)}
+	rules := []lifecycle.Rule{{ID: "old", Status: "Enabled", NoncurrentVersionExpiration: expiry}}
+	must(t, s.client.SetBucketLifecycle(t.Context(), bucket, &lifecycle.Configuration{Rules: rules}))
+}
+
+// Remove deletes an object behind Pleiad's back.
+func (s *Server) Remove(t testing.TB, key string) {
+	t.Helper()
+	must(t, s.client.RemoveObject(t.Context(), bucket, key, minio.RemoveObjectOptions{}))
+}
 
 func (s *Server) try(ctx context.Context) error {
 	_ = s.client.MakeBucket(ctx, bucket, minio.MakeBucketOptions{}) // it may exist

@@ -9,14 +9,12 @@ import { deleteAction, stillHas } from "../../parts/section";
 import { t } from "../../text";
 import type { Action } from "../../ui/Actions";
 import { Copyable } from "../../ui/Copy";
-import { FormDialog, InfoDialog, openDialog } from "../../ui/Dialog";
+import { FormDialog, openDialog } from "../../ui/Dialog";
 import { Checkbox, Input, type Values } from "../../ui/Form";
-import { Notice, ProblemNotice } from "../../ui/Notice";
-import { Loading } from "../../ui/Page";
+import { Notice } from "../../ui/Notice";
 import { toast } from "../../ui/toast";
-import { useAsync } from "../../ui/useAsync";
 import { labelsFrom, pairsText } from "../clusters/marks";
-import { Findings } from "./Findings";
+import { CheckHost } from "../later";
 import { CredentialFields, ZoneInput, zoneNamed } from "./hostFields";
 
 export function upkeepActions(host: Host): Action[] {
@@ -26,7 +24,7 @@ export function upkeepActions(host: Host): Action[] {
     toast(t.host.refreshed);
   }
   return [
-    { label: t.host.check, icon: Stethoscope, when, run: () => openDialog(<Check host={host} />) },
+    { label: t.host.check, icon: Stethoscope, when, run: () => openDialog(<CheckHost host={host} />) },
     { label: t.host.refresh, icon: RefreshCw, when, run: refresh },
     deleteAction(host, t.host.deleteHelp, (api) => api.DELETE("/v1/hosts/{id}", on(host)), {
       blocker: stillHas(host, { vms: vmsOn(host.id) }),
@@ -59,19 +57,6 @@ export function settingActions(host: Host): Action[] {
 
 async function update(host: Host, body: Schema["HostUpdateSpec"]) {
   await completed(await answer(api.PATCH("/v1/hosts/{id}", { ...on(host), body })));
-}
-
-function Check({ host }: { host: Host }) {
-  const { value: report, problem } = useAsync(
-    () => answer(api.POST("/v1/hosts/{id}/check", on(host))),
-    [host.id],
-  );
-  return (
-    <InfoDialog title={t.host.checkTitle(host.name)}>
-      <ProblemNotice problem={problem} />
-      {report ? <Findings report={report} /> : !problem && <Loading />}
-    </InfoDialog>
-  );
 }
 
 function Credentials({ host }: { host: Host }) {

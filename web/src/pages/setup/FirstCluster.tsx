@@ -3,13 +3,14 @@ import { useState } from "preact/hooks";
 import { api, on } from "../../api/client";
 import { can } from "../../api/collection";
 import { enabledKinds, type Kind } from "../../api/kinds";
-import { clusters, projects, type Cluster } from "../../api/store";
+import { clusters, hosts, projects, type Cluster } from "../../api/store";
 import { canOnSystem } from "../../api/stream";
 import { NameInput, projectOptions } from "../../parts/fields";
 import { firstCluster } from "../../parts/missing";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
 import { Copyable } from "../../ui/Copy";
+import { openDialog } from "../../ui/Dialog";
 import { Select, type Values } from "../../ui/Form";
 import { InlineForm } from "../../ui/InlineForm";
 import { ManualLink } from "../../ui/Manual";
@@ -22,6 +23,7 @@ import { Verdict } from "../clusters/Create";
 import { RoleFields, TypeField } from "../clusters/kindFields";
 import { previewCluster } from "../clusters/preview";
 import type { Choices } from "../clusters/spec";
+import { CheckHost } from "../later";
 
 const text = t.setup;
 
@@ -38,8 +40,15 @@ export function FirstCluster() {
       ) : (
         <p>{t.createCluster.noProject}</p>
       )}
+      <TrialOffer />
     </Card>
   );
+}
+
+function TrialOffer() {
+  const host = hosts.all.find((host) => host.state === "READY" && can("change", host));
+  if (!host) return null;
+  return <Actions actions={[{ label: text.tryHost, run: () => openDialog(<CheckHost host={host} />) }]} />;
 }
 
 function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds: Kind[] }) {
