@@ -164,6 +164,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Hosts.Delete(ctx, id); return err },
 		func() error { _, err := c.Hosts.Check(ctx, id); return err },
 		func() error { _, err := c.Hosts.CheckNew(ctx, types.HostCreateSpec{}); return err },
+		func() error { _, err := c.Hosts.Try(ctx, id, types.HostTrialSpec{}); return err },
 		func() error { _, err := c.Hosts.Credentials(ctx); return err },
 		func() error { _, err := c.Hosts.VMs(ctx, id); return err },
 		func() error { _, err := c.Datastores.List(ctx); return err },
@@ -198,6 +199,7 @@ func TestMethodsCoverTheAPI(t *testing.T) {
 		func() error { _, err := c.Orphans.Remove(ctx, id); return err },
 		func() error { _, err := c.System.BackupStorage(ctx); return err },
 		func() error { _, err := c.System.SetBackupStorage(ctx, types.BackupStorageSpec{}); return err },
+		func() error { _, err := c.System.CheckBackupStorage(ctx); return err },
 		func() error { _, err := c.System.UnsetBackupStorage(ctx); return err },
 		func() error { _, err := c.System.SaveStore(ctx); return err },
 		func() error {

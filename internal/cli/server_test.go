@@ -200,6 +200,7 @@ func (s *testServer) config() api.Config {
 			SBOMs:           fakeUpgrades{},
 			Hosts:           &fakeHosts{ids: ids, requests: s.requests},
 			Orphans:         &fakeOrphans{},
+			Trials:          struct{ api.Trials }{},
 			Machines:        struct{ api.Machines }{}, // package server tests these commands
 			Subnets:         &fakeSubnets{ids: ids, requests: s.requests},
 			Deployments:     &fakeDeployments{ids: ids, deployments: s.deployments},

@@ -48,7 +48,7 @@ func TestTrialAsksAboutItsCost(t *testing.T) {
 	c.mustRun("", in.setupLine("--cluster", "", "--host-name", "rack1")...)
 
 	wantAll(t, c.mustFail("", "-n", "host", "check", "rack1", "--trial"), "use --yes to reboot the machine")
-	c.mustFail("n\n", "host", "check", "rack1", "--trial")
+	c.mustRun("n\n", "host", "check", "rack1", "--trial")
 	if got := c.mustRun("", "-n", "host", "tasks", "rack1"); strings.Contains(got, "TRY_HOST") {
 		t.Errorf("got\n%s\nwant no trial without a yes", got)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
@@ -83,6 +84,16 @@ func TestOwnSystemIsLeftAlone(t *testing.T) {
 	before := m.shell(t, m.name, "ufw status; ls /dev/zfs")
 	m.checkUntouched(t, before)
 	m.enlist(t)
+
+	t.Run("trial", func(t *testing.T) {
+		m.refuse(t, "reboot", "host", "check", m.name, "--trial")
+		runTrial(t, m.box, m.name)
+		m.checkUntouched(t, before)
+
+		if h := get[model.Host](t, m.box, "host", "show", m.name); h.UsedBy != "" {
+			t.Errorf("got a machine that only %s may use, want it free for every tenant", h.UsedBy)
+		}
+	})
 
 	t.Run("postgresql", func(t *testing.T) {
 		m.createDatabase(t, filepath.Join(*kindImages, "postgresql.tar"))

@@ -83,11 +83,15 @@ func (m *machine) emulate(system, address, console string) {
 	check(t, qemu.Start())
 
 	t.Cleanup(func() {
+		var grace time.Duration
 		if t.Failed() {
 			m.explain(console)
+			grace = *keep
 		}
-		check(t, qemu.Process.Kill())
-		_ = qemu.Wait() // it was killed
+
+		killer := time.AfterFunc(grace, func() { _ = qemu.Process.Kill() }) // it may have ended
+		defer killer.Stop()
+		_ = qemu.Wait() // it was killed or powered off
 	})
 }
 
@@ -100,8 +104,7 @@ func (m *machine) explain(console string) {
 	m.t.Logf("the journal:\n%s", journal)
 
 	if *keep > 0 {
-		m.t.Logf("to look at the machine, run: %s", strings.Join(m.ssh, " "))
-		time.Sleep(*keep)
+		m.t.Logf("the machine runs until you power it off; to look at it, run: %s", strings.Join(m.ssh, " "))
 	}
 }
 

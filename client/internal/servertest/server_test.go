@@ -104,7 +104,7 @@ func realServer(t *testing.T) (*client.Client, *operations, *store.Store, *httpt
 			Volumes:      struct{ api.Volumes }{}, Webhooks: struct{ api.Webhooks }{},
 			Tenants: ops, ResourceTickets: ops, Projects: ops, Roles: ops, Flavors: ops, Images: ops, Zones: ops, Hosts: ops,
 			Machines: ops, Orphans: ops, Subnets: ops, Deployments: ops, Clusters: ops, VMs: ops, Disks: ops, Tasks: ops, Accounts: ops,
-			Authority: struct{ api.Authority }{},
+			Authority: struct{ api.Authority }{}, Trials: struct{ api.Trials }{},
 		},
 		Store: st, Authenticator: anyToken{},
 	}))

@@ -73,14 +73,14 @@ asks first if that costs money or a reboot. The report has no passwords or keys.
 }
 
 // checkRegistered runs no trial after errors, because it would only repeat them at a cost.
-func checkRegistered(ctx context.Context, s *kit.Session, api *client.Client, name string, trial trialFlags) (none types.HostReport, _ error) {
+func checkRegistered(ctx context.Context, s *kit.Session, api *client.Client, name string, trial trialFlags) (types.HostReport, error) {
 	host, err := nouns.Hosts.Resolve(ctx, s, name)
 	if err != nil {
-		return none, err
+		return types.HostReport{}, err
 	}
 	spec, err := trial.spec(ctx, s)
 	if err != nil {
-		return none, err
+		return types.HostReport{}, err
 	}
 
 	report, err := api.Hosts.Check(ctx, host.ID)

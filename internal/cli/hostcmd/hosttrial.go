@@ -73,7 +73,9 @@ func (t *trialFlags) spec(ctx context.Context, s *kit.Session) (types.HostTrialS
 
 // Trial runs a trial node on a host, and returns a finding for each step that has run. It asks first if the trial
 // has a cost, which is that of the host's check.
-func Trial(ctx context.Context, s *kit.Session, api *client.Client, host kit.Ref, cost string, spec types.HostTrialSpec) ([]types.Finding, error) {
+func Trial(
+	ctx context.Context, s *kit.Session, api *client.Client, host kit.Ref, cost string, spec types.HostTrialSpec,
+) ([]types.Finding, error) {
 	if spec.AcceptCost = cost != ""; spec.AcceptCost {
 		if err := s.Prompt.ConfirmCost(cost); err != nil {
 			return nil, err

@@ -85,7 +85,8 @@ func (s *State) Failure(replaceable bool, next string) *model.Error {
 		err.Message = fmt.Sprintf("node %s: %s", name, cause.Message)
 		return &err
 	}
-	if silence := s.Health.Silence(); vm.State == model.VMStarted && s.Health.overdue() >= BootTime(s.Health.node.BootsSlowly) && !replaceable {
+	isOverdue := s.Health.overdue() >= BootTime(s.Health.node.BootsSlowly)
+	if silence := s.Health.Silence(); vm.State == model.VMStarted && isOverdue && !replaceable {
 		if fault := s.Health.HostFault(); fault != "" {
 			return model.Errorf(model.CodeHypervisorError, "%s", fault).With("node", name).
 				WithAction("ask an operator to remove the cause on the host, and %s", next)

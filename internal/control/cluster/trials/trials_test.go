@@ -135,7 +135,8 @@ func expectPassed(t *testing.T, task *model.Task) {
 func expectFailure(t *testing.T, task *model.Task, step, words string) model.Error {
 	t.Helper()
 	failed := slices.DeleteFunc(slices.Clone(task.Steps), func(s model.Step) bool { return s.State != model.TaskError })
-	if task.State != model.TaskError || len(failed) != 1 || failed[0].Operation != step || !strings.Contains(failed[0].Errors[0].Message, words) {
+	hasFailedThere := task.State == model.TaskError && len(failed) == 1 && failed[0].Operation == step
+	if !hasFailedThere || !strings.Contains(failed[0].Errors[0].Message, words) {
 		t.Fatalf("got %s, want %s to fail with %q", controltest.Describe(task), step, words)
 	}
 

@@ -202,11 +202,11 @@ func (s *Service) replace(ctx context.Context, operation string, next *record, w
 	}, warnings...)
 }
 
-func (s *Service) change(ctx context.Context, operation string, change func(*store.Tx) error, warnings ...model.Error) (*model.Task, error) {
+func (s *Service) change(ctx context.Context, operation string, do func(*store.Tx) error, warnings ...model.Error) (*model.Task, error) {
 	task := s.CompletedTask(operation, model.Entity{ID: deployment.ID, Kind: "deployment"})
 	task.Steps[0].Warnings = warnings
 	return task, s.Update(ctx, func(tx *store.Tx) error {
-		if err := change(tx); err != nil {
+		if err := do(tx); err != nil {
 			return err
 		}
 		return store.Tasks.Put(tx, task)

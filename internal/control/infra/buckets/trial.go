@@ -108,7 +108,8 @@ func (r *report) note(check, shown string, err error) bool {
 	if r.failure == nil {
 		r.failure = cause
 	}
-	r.findings = append(r.findings, model.Finding{Check: check, Severity: model.SeverityError, Message: cause.Message, Action: cause.Action})
+	found := model.Finding{Check: check, Severity: model.SeverityError, Message: cause.Message, Action: cause.Action}
+	r.findings = append(r.findings, found)
 
 	return false
 }

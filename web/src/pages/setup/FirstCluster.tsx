@@ -47,8 +47,8 @@ export function FirstCluster() {
 
 function TrialOffer() {
   const host = hosts.all.find((host) => host.state === "READY" && can("change", host));
-  if (!host) return null;
-  return <Actions actions={[{ label: text.tryHost, run: () => openDialog(<CheckHost host={host} />) }]} />;
+  const run = () => host && openDialog(<CheckHost host={host} />);
+  return <Actions actions={[{ label: text.tryHost, when: !!host, run }]} />;
 }
 
 function ClusterForm({ initialProject, kinds }: { initialProject: string; kinds: Kind[] }) {
