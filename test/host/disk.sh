@@ -7,7 +7,7 @@ readonly out=$1 daemon=$2
 [ "$out/disk.raw" -nt "$0" ] && exit
 
 mkdir -p "$out"
-work=$(mktemp -d "$out/work.XXXXXX")
+work=$(mktemp -d "$out/.work.XXXXXX") # the dot hides it from "go list ./..."
 trap 'rm -rf --one-file-system "$work"' EXIT
 readonly root=$work/root
 

@@ -61,7 +61,7 @@ func showBackupStorage(ctx context.Context, s *kit.Session, api *client.Client) 
 
 func backupStorageCheck(s *kit.Session) *cobra.Command {
 	return &cobra.Command{
-		Use: "check", Short: "Try all that backups do with the bucket", Args: kit.Args(0, 0),
+		Use: "check", Short: "Check the bucket with a trial upload", Args: kit.Args(0, 0),
 		Long: `Have the server list, write, read and delete a file in the bucket, also one of several parts.
 The exit code is 1 if that fails. The report has no keys.`,
 		RunE: s.Run(func(ctx context.Context, api *client.Client, _ []string) error {

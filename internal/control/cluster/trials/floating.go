@@ -65,7 +65,7 @@ func (p *pass) reachFloating(ctx context.Context) (outcome, error) {
 
 	result, err := p.run(ctx, call)
 	if cause, ok := errors.AsType[*model.Error](err); ok && cause.Code == model.CodeNodeStepFailed {
-		cause.WithAction("let the network carry a second address of a VM, %s, or no cluster's endpoint will work; see /manual/hosts/networks on the server", address)
+		err = cause.WithAction("let the network carry a second address of a VM, %s, or no cluster's endpoint will work; see /manual/hosts/networks on the server", address)
 	}
 	if result == nil {
 		return waiting("the server cannot connect to " + address + "; trying the other direction"), err

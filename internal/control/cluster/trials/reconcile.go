@@ -260,7 +260,7 @@ func (p *pass) masked(cause *model.Error) *model.Error {
 
 	clean := model.Errorf(cause.Code, "%s", masker.Text(cause.Message)).WithAction("%s", masker.Text(cause.Action))
 	for key, value := range cause.Data {
-		clean.With(key, masker.Text(value))
+		clean = clean.With(key, masker.Text(value))
 	}
 
 	return clean

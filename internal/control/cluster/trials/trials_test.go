@@ -332,7 +332,7 @@ func TestCancellationDeletesEverything(t *testing.T) {
 			<-reached
 
 			_, err = l.begin()
-			controltest.Refused(t, err, model.CodeConcurrentTask)
+			_ = controltest.Refused(t, err, model.CodeConcurrentTask)
 
 			l.Done(l.s.CancelTask(t.Context(), task.ID))
 			l.expectNothingLeft()
@@ -395,7 +395,7 @@ func TestRefusalsReserveNothing(t *testing.T) {
 		model.CodeNotEnoughMemory: {Flavor: "huge"},
 	} {
 		_, err := l.s.Trials.TryHost(t.Context(), l.Hosts[0], spec)
-		controltest.Refused(t, err, code)
+		_ = controltest.Refused(t, err, code)
 	}
 	controltest.Same(t, before, l.Dump())
 }

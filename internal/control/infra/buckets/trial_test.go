@@ -30,7 +30,7 @@ func TestTrialOfTheBucket(t *testing.T) {
 	}
 
 	_, err := service.CheckBackupStorage(t.Context())
-	controltest.Refused(t, err, model.CodeStateError)
+	_ = controltest.Refused(t, err, model.CodeStateError)
 
 	w.Done(service.SetBackupStorage(t.Context(), s3.Spec))
 	expect("list OK, write OK, parts OK, delete OK, owner OK")
