@@ -257,9 +257,14 @@ func Down(ctx context.Context, dir string, out io.Writer) error {
 
 // Env returns shell commands that make pleiad and the clusters' clients use the devbox.
 func Env(dir, exe string) (string, error) {
-	if _, err := readState(dir); err != nil {
+	_, err := readState(dir)
+	if errors.Is(err, os.ErrPermission) {
+		return "", fmt.Errorf("only root can use the devbox in %s; run 'sudo -i' first", dir)
+	}
+	if err != nil {
 		return "", fmt.Errorf("no devbox found in %s: %w", dir, err)
 	}
+
 	return fmt.Sprintf("export PLEIAD_CONFIG=%s\nexport PATH=%s:%s:\"$PATH\"\n",
 		workstation.Quote(configFile(dir)), workstation.Quote(filepath.Dir(exe)), workstation.Quote(filepath.Join(dir, "bin"))), nil
 }

@@ -50,6 +50,9 @@ func (o *Options) showNext(st state, image nodeImage) {
 		o.say("  Sign in as %s (%s) with the password in %s", a.name, a.role, o.path(a.name, "password"))
 	}
 
+	if os.Getenv("SUDO_USER") != "" {
+		o.say("\nOnly root can read these files and use the devbox from a shell, so run 'sudo -i' first.")
+	}
 	if o.Cluster == "" {
 		return
 	}

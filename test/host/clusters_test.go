@@ -10,7 +10,7 @@ type cluster struct {
 	prepare, metadata string
 	// trial runs a trial node first.
 	trial bool
-	// write stores something in the cluster, and read succeeds if that is there. Both run as the user.
+	// write stores something in the cluster, and read succeeds if that is there.
 	write, read string
 }
 
@@ -46,16 +46,19 @@ var kubernetes = cluster{
 		pleiad cluster connect first -- wait --namespace kube-system --for condition=Ready pods --all`,
 }
 
+// shell returns a script that runs another one where pleiad is logged in.
+type shell func(script string) string
+
 // use writes to a cluster that is READY, and reads it back.
-func (m *machine) use(c cluster, login string) {
+func (m *machine) use(c cluster, in shell) {
 	m.t.Helper()
-	m.run(asUser(login + c.write))
-	m.awaitHealth(c, login)
+	m.run(in(c.write))
+	m.awaitHealth(c, in)
 }
 
 // awaitHealth waits until a cluster has what use wrote, and no problem.
-func (m *machine) awaitHealth(c cluster, login string) {
+func (m *machine) awaitHealth(c cluster, in shell) {
 	m.t.Helper()
-	m.await(asUser(login + c.read))
-	m.await(asUser(login + "pleiad cluster check first"))
+	m.await(in(c.read))
+	m.await(in("pleiad cluster check first"))
 }

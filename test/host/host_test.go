@@ -40,11 +40,11 @@ func testPackage(m *machine, d daemon, c cluster) {
 	}
 
 	m.run(asUser("pleiad --non-interactive cluster create first " + c.flags))
-	m.use(c, "")
+	m.use(c, asUser)
 	nodes := m.run(asUser("pleiad -n vm list | cut -f 1 | sort"))
 
 	m.reboot()
-	m.awaitHealth(c, "")
+	m.awaitHealth(c, asUser)
 	m.expect(asUser("pleiad -n vm list | cut -f 1 | sort"), `\A`+nodes+`\z`) // none was replaced
 }
 
@@ -76,22 +76,25 @@ func TestDevbox(t *testing.T) {
 func testDevbox(m *machine, d daemon) {
 	const (
 		up    = "sudo pleiad devbox up --image /mnt/postgresql.tar --cluster first"
-		login = `eval "$(sudo pleiad devbox env)"; `
 		state = "ip -brief link; nft list tables; sysctl net.core.wmem_default fs.inotify.max_user_instances"
 	)
 	m.run(d.init)
 	m.run("dpkg-deb --fsys-tarfile /mnt/pleiad_*.deb | tar -C / -x ./usr/bin/pleiad")
 	before := m.run(state)
 
-	m.run(asUser(up))
-	m.use(postgresql, login)
+	m.expect(asUser(up), `sudo -i`)
+	m.expect(asUser("! pleiad devbox env"), `sudo -i`)
+	m.use(postgresql, inDevbox)
 
 	m.reboot()
+	m.run("journalctl --boot -1 --dmesg --grep 'veth.*left promiscuous mode'") // the nodes stopped before the machine's services did
 	m.run(asUser(up))
-	m.awaitHealth(postgresql, login)
+	m.awaitHealth(postgresql, inDevbox)
 
 	m.run(asUser("sudo pleiad devbox down"))
 	if after := m.run(state); after != before {
 		m.t.Errorf("got the machine's state\n%s\nwant it as before the devbox:\n%s", after, before)
 	}
 }
+
+func inDevbox(script string) string { return `eval "$(pleiad devbox env)"; ` + script }

@@ -36,6 +36,7 @@ type Driver struct {
 	uploads   driverkit.Locks // by image ID
 	creations driverkit.Locks // by VM ID
 	routes    driverkit.Locks // by floating addresses
+	leases    leases
 
 	consoles consoles
 }

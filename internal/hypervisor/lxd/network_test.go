@@ -36,6 +36,7 @@ func testFilters(t *testing.T, host lxdtest.Host, d hypervisor.Driver, create fu
 			t.Fatal(err)
 		}
 	}
+	restartAll(t, host, d, ids)
 	if got := wiretest.Host.Shell(t, `ip route show "$1"`, floating); got != "" {
 		t.Errorf("got route %s on the host, want none", got)
 	}
@@ -47,6 +48,35 @@ func testFilters(t *testing.T, host lxdtest.Host, d hypervisor.Driver, create fu
 	}
 	for attacker, want := range map[wiretest.Namespace]bool{vm: false, wiretest.Host.Plug(t, host.Config.Bridge, "pltest215b", "100.64.215.53/24"): true} {
 		attacker.ExpectForgery(t, want, neighbor, observed, foreign)
+	}
+}
+
+// restartAll stops VMs, has the daemon write its static leases again as after a reboot, and starts them. The last two
+// have the interface that v0.6.0 gave them.
+func restartAll(t *testing.T, host lxdtest.Host, d hypervisor.Driver, ids []string) {
+	t.Helper()
+	c := operator(t, host)
+	for i, id := range ids {
+		if err := d.StopVM(t.Context(), id, 0); err != nil {
+			t.Fatal(err)
+		}
+		if i < len(ids)-2 {
+			continue
+		}
+
+		path := lxdapi.Path("instances", "pleiad-"+id)
+		devices := get[lxdapi.Instance](t, c, path).Devices
+		devices["eth0"]["ipv6.address"] = "none"
+		must(t, c, http.MethodPatch, path, map[string]any{"devices": devices})
+	}
+
+	change := map[string]any{"config": map[string]string{"ipv4.dhcp.expiry": "2h"}}
+	must(t, c, http.MethodPatch, lxdapi.Path("networks", host.Config.Bridge), change)
+
+	for _, id := range ids {
+		if err := d.StartVM(t.Context(), id); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

@@ -51,8 +51,8 @@ func nic(ctx context.Context, c *lxdapi.Client, device string, n model.VMNetwork
 	}
 	if n.IPAddress != "" {
 		d["security.ipv6_filtering"] = "true"
-		if _, err := netip.ParsePrefix(network.Config["ipv6.address"]); err != nil {
-			d["ipv6.address"] = "none" // LXD has no address to allow, so it drops all IPv6
+		if !network.Managed { // on its own bridges, LXD drops all IPv6 by itself unless it assigns an address
+			d[keyIPv6] = noAddress
 		}
 	}
 	if len(further) > 0 {

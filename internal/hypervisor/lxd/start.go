@@ -21,10 +21,7 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 			if inst.Type == typeMachine {
 				logFile = "qemu.log"
 			}
-			if inst.Config[keyFirstRoutes] != "" {
-				return startBeforeRoutes(ctx, d.api, &d.routes, inst)
-			}
-			return start(ctx, d.api, inst)
+			return d.startWithLeases(ctx, inst)
 		})
 		if err == nil {
 			return restoreModes(ctx, d.api, id)
@@ -40,6 +37,25 @@ func (d *Driver) StartVM(ctx context.Context, id string) error {
 		}
 		return model.AsError(d.host.explain(action, startError(err, log))).With("log", last(logWarning.ReplaceAllString(log, ""), 2000))
 	})
+}
+
+// startWithLeases looks at the leases first, because a start that fails on them leaves its routes on the host.
+func (d *Driver) startWithLeases(ctx context.Context, inst *lxdapi.Instance) error {
+	if err := d.leases.mend(ctx, d.api, inst); err != nil {
+		return err
+	}
+
+	var err error
+	if inst.Config[keyFirstRoutes] != "" {
+		err = startBeforeRoutes(ctx, d.api, &d.routes, inst)
+	} else {
+		err = start(ctx, d.api, inst)
+	}
+	if leasesAreSpoiled(err) {
+		return spoiledLeases()
+	}
+
+	return err
 }
 
 func start(ctx context.Context, c *lxdapi.Client, inst *lxdapi.Instance) error {

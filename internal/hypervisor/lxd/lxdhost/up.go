@@ -110,8 +110,8 @@ func Up(ctx context.Context, c Config, progress func(string)) (*Daemon, error) {
 	if !st.Daemon.Alive() {
 		progress("starting " + c.Kind.Title() + " in " + c.Dir)
 		// The path of the log file in the arguments lets processesOf find the process.
-		st.Daemon, err = process.Start(c.log(), c.environment(),
-			program, "--group", "root", "--logfile", filepath.Join(c.lxdDir(), "daemon.log"))
+		command := stoppedWithMachine(ctx, program, "--group", "root", "--logfile", filepath.Join(c.lxdDir(), "daemon.log"))
+		st.Daemon, err = process.Start(c.log(), c.environment(), command...)
 		if err != nil {
 			return nil, fmt.Errorf("start %s: %w", c.Kind.Title(), err)
 		}
