@@ -14,12 +14,14 @@ type cluster struct {
 	write, read string
 }
 
+// It is also backed up, because a scheduled backup can fail while the host boots, and is then repeated only after minutes.
 var postgresql = cluster{
 	image: "postgresql",
 	trial: true,
 	flags: "--type postgresql --control-plane 1",
 	write: `pleiad cluster connect first -- -c "CREATE TABLE notes AS SELECT 'kept' AS body"`,
-	read:  `pleiad cluster connect first -- -tAc 'SELECT body FROM notes' | grep -x kept`,
+	read: `pleiad cluster connect first -- -tAc 'SELECT body FROM notes' | grep -x kept
+		pleiad --non-interactive cluster backup create first`,
 }
 
 // The service runs on the manager, so that only the routing mesh can make the worker answer.
