@@ -7,16 +7,19 @@ import (
 // daemon is Incus or LXD, as Debian packages it.
 type daemon struct {
 	name string
-	// init gives it a storage pool and a bridge.
-	init string
+	// admin is the command for its operator, and storage has the flags for its pool.
+	admin, storage string
 	// socket belongs to group.
 	socket, group string
 }
 
+// init returns the command that gives it a storage pool and a bridge.
+func (d daemon) init() string { return d.admin + " init --auto " + d.storage }
+
 // Between them, they have the two most common types of storage pool.
 var daemons = []daemon{
-	{"incus", "incus admin init --auto --storage-backend btrfs --storage-create-loop 100", "/var/lib/incus/unix.socket", "incus-admin"},
-	{"lxd", "lxd init --auto --storage-backend dir", "/var/lib/lxd/unix.socket", "lxd"},
+	{"incus", "incus admin", "--storage-backend btrfs --storage-create-loop 100", "/var/lib/incus/unix.socket", "incus-admin"},
+	{"lxd", "lxd", "--storage-backend dir", "/var/lib/lxd/unix.socket", "lxd"},
 }
 
 // TestPackage follows the manual from the package to a cluster, on a host that also runs the server.
@@ -50,7 +53,7 @@ func testPackage(m *machine, d daemon, c cluster) {
 
 // prepareHost follows docs/hosts/lxd.md.
 func (m *machine) prepareHost(d daemon, c cluster) {
-	m.run(d.init)
+	m.run(d.init())
 	m.run("modprobe br_netfilter; echo br_netfilter >/etc/modules-load.d/br_netfilter.conf")
 	m.run("echo net.core.wmem_default=8388608 >/etc/sysctl.d/pleiad.conf; sysctl --load /etc/sysctl.d/pleiad.conf")
 	if c.prepare != "" {
@@ -75,10 +78,12 @@ func TestDevbox(t *testing.T) {
 
 func testDevbox(m *machine, d daemon) {
 	const (
-		up    = "sudo pleiad devbox up --image /mnt/postgresql.tar --cluster first"
-		state = "ip -brief link; nft list tables; sysctl net.core.wmem_default fs.inotify.max_user_instances"
+		up   = "sudo pleiad devbox up --image /mnt/postgresql.tar --cluster first"
+		show = "ls /sys/class/net; nft list tables; sysctl net.core.wmem_default fs.inotify.max_user_instances"
 	)
-	m.run(d.init)
+	state := d.admin + " waitready; " + show // the daemon starts on demand
+
+	m.run(d.init())
 	m.run("dpkg-deb --fsys-tarfile /mnt/pleiad_*.deb | tar -C / -x ./usr/bin/pleiad")
 	before := m.run(state)
 
