@@ -41,6 +41,7 @@ export function Progress({
   children,
 }: RenderableProps<{ task: Task; title?: string }>) {
   const cancel = cancelAction(task);
+  const keepsResults = task.operation === "TRY_HOST"; // a step may say that it was left out
   return (
     <Card title={title} aside={<Elapsed of={task} />}>
       <ol class="items">
@@ -49,7 +50,7 @@ export function Progress({
             key={step.sequence}
             state={isOpen(step) && !isOpen(task) ? "STOPPED" : taskState(step)}
             title={stepName(task, step.operation)}
-            text={step.state === "STARTED" && step.progress}
+            text={(step.state === "STARTED" || keepsResults) && step.progress}
             aside={<Elapsed of={{ endTime: task.endTime, ...step }} />}
           >
             {step.errors?.map((error) => (

@@ -53,7 +53,8 @@ export default [
       await see(card(page, "Recent activity"), "Read the host's state");
       await button(page, "Check").click();
       await see(dialog, /checks? passed/);
-      await button(dialog, "Run a trial node").waitFor();
+      await button(dialog, "Run a trial node").click();
+      await see(dialog, "No cluster type is enabled");
       await checkAccessibility(page, "dialog");
       await button(dialog, "Close").click();
 
@@ -68,7 +69,6 @@ export default [
       await see(details, "10 of 10");
       await act(page, "Change", { Name: "renamed" });
       await title(page, "renamed").waitFor();
-      await remove(page, "renamed");
 
       await link(menu(page), "Images").click();
       async function upload(file: Parameters<typeof page.setInputFiles>[1], name: string) {
@@ -101,6 +101,15 @@ export default [
       await button(page, "Use for new clusters").click();
       await see(details, "New clusters");
 
+      await visit(page, "/hosts", "rack-1");
+      await button(page, "Check").click();
+      await button(dialog, "Run a trial node").click();
+      await see(dialog, /nothing left of the trial/);
+      await checkAccessibility(page, "dialog");
+      await button(dialog, "Close").click();
+
+      await visit(page, "/subnets", "renamed");
+      await remove(page, "renamed");
       await visit(page, "/hosts", "rack-1");
       await remove(page, "rack-1");
     },
