@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
 	"path"
 	"strings"
 	"time"
@@ -23,22 +24,27 @@ const (
 
 // Bucket is a Store below a prefix in an S3-compatible bucket.
 type Bucket struct {
-	s3           *minio.Core
+	clients      *clients
 	name, prefix string
 	partSize     int64
 }
 
 // NewBucket sends no request. It uses only the spec's credentials, and never those of the machine.
 func NewBucket(spec model.BackupStorageSpec) (*Bucket, error) {
+	return newBucket(spec, newTransport(spec.TrustBundle))
+}
+
+func newBucket(spec model.BackupStorageSpec, transport http.RoundTripper) (*Bucket, error) {
 	at, err := input.BucketURL(spec.URL)
 	if err != nil {
 		return nil, err
 	}
-	s3, err := minio.NewCore(at.Host, &minio.Options{
+
+	c, err := newClients(at, minio.Options{
 		Creds: credentials.NewStaticV4(spec.AccessKey, spec.SecretKey, ""), Region: spec.Region,
-		Secure: at.Scheme == "https", Transport: newTransport(spec.TrustBundle), MaxRetries: attempts,
+		Secure: at.Scheme == "https", Transport: transport, MaxRetries: attempts,
 	})
-	return &Bucket{s3, at.Name, at.Prefix, defaultPart}, err
+	return &Bucket{c, at.Name, at.Prefix, defaultPart}, err
 }
 
 func (b *Bucket) object(key string) string { return path.Join(b.prefix, key) }
@@ -50,30 +56,31 @@ func (b *Bucket) Put(ctx context.Context, key string, r io.Reader) error {
 		return err
 	}
 	if p.last {
-		_, err := b.s3.PutObject(ctx, b.name, b.object(key), p.reader(), int64(p.Len()), p.sum(), "", minio.PutObjectOptions{DisableContentSha256: true})
+		options := minio.PutObjectOptions{DisableContentSha256: true}
+		_, err := b.s3(ctx).PutObject(ctx, b.name, b.object(key), p.reader(), int64(p.Len()), p.sum(), "", options)
 		return err
 	}
-	upload, err := b.s3.NewMultipartUpload(ctx, b.name, b.object(key), minio.PutObjectOptions{})
+	upload, err := b.s3(ctx).NewMultipartUpload(ctx, b.name, b.object(key), minio.PutObjectOptions{})
 	if err != nil {
 		return err
 	}
 	if err = b.putParts(ctx, b.object(key), upload, p); err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 		defer cancel()
-		_ = b.s3.AbortMultipartUpload(ctx, b.name, b.object(key), upload) // DeleteFolder finds what is left
+		_ = b.s3(ctx).AbortMultipartUpload(ctx, b.name, b.object(key), upload) // DeleteFolder finds what is left
 	}
 	return err
 }
 
 // PutSized implements Store.
 func (b *Bucket) PutSized(ctx context.Context, key string, size int64, r io.Reader) error {
-	_, err := b.s3.PutObject(ctx, b.name, b.object(key), r, size, "", "", minio.PutObjectOptions{DisableContentSha256: true})
+	_, err := b.s3(ctx).PutObject(ctx, b.name, b.object(key), r, size, "", "", minio.PutObjectOptions{DisableContentSha256: true})
 	return err
 }
 
 // Open implements Store.
 func (b *Bucket) Open(ctx context.Context, key string) (io.ReadSeekCloser, error) {
-	file, err := b.s3.Client.GetObject(ctx, b.name, b.object(key), minio.GetObjectOptions{})
+	file, err := b.s3(ctx).Client.GetObject(ctx, b.name, b.object(key), minio.GetObjectOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +98,7 @@ func (b *Bucket) Open(ctx context.Context, key string) (io.ReadSeekCloser, error
 func (b *Bucket) List(ctx context.Context, folder string) ([]Entry, error) {
 	var all []Entry
 	prefix := b.object(folder) + "/"
-	for o := range b.s3.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
+	for o := range b.s3(ctx).ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
@@ -109,16 +116,16 @@ func (b *Bucket) Walk(ctx context.Context, folder string) ([]Entry, error) {
 
 // Delete implements Store.
 func (b *Bucket) Delete(ctx context.Context, key string) error {
-	return b.s3.RemoveObject(ctx, b.name, b.object(key), minio.RemoveObjectOptions{})
+	return b.s3(ctx).RemoveObject(ctx, b.name, b.object(key), minio.RemoveObjectOptions{})
 }
 
 // DeleteFolder deletes the files in a folder, and tries to delete the parts of interrupted uploads.
 // Not every server or access key can list those.
 func (b *Bucket) DeleteFolder(ctx context.Context, folder string) error {
 	prefix := b.object(folder) + "/"
-	for u := range b.s3.ListIncompleteUploads(ctx, b.name, prefix, true) {
+	for u := range b.s3(ctx).ListIncompleteUploads(ctx, b.name, prefix, true) {
 		if u.Err == nil && strings.HasPrefix(u.Key, prefix) {
-			_ = b.s3.AbortMultipartUpload(ctx, b.name, u.Key, u.UploadID)
+			_ = b.s3(ctx).AbortMultipartUpload(ctx, b.name, u.Key, u.UploadID)
 		}
 	}
 	return DeleteWhere(ctx, b, folder, func(Entry) bool { return true })

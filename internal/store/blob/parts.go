@@ -38,7 +38,7 @@ func (b *Bucket) putParts(ctx context.Context, object, upload string, p *part) e
 			return fmt.Errorf("the file is larger than the %d bytes that were expected", maxParts*p.size)
 		}
 
-		sent, err := b.s3.PutObjectPart(ctx, b.name, object, upload, p.number, p.reader(), int64(p.Len()),
+		sent, err := b.s3(ctx).PutObjectPart(ctx, b.name, object, upload, p.number, p.reader(), int64(p.Len()),
 			minio.PutObjectPartOptions{Md5Base64: p.sum(), DisableContentSha256: true})
 		if err != nil {
 			return err
@@ -50,7 +50,7 @@ func (b *Bucket) putParts(ctx context.Context, object, upload string, p *part) e
 		}
 	}
 
-	_, err := b.s3.CompleteMultipartUpload(ctx, b.name, object, upload, done, minio.PutObjectOptions{})
+	_, err := b.s3(ctx).CompleteMultipartUpload(ctx, b.name, object, upload, done, minio.PutObjectOptions{})
 	return err
 }
 

@@ -75,7 +75,7 @@ func (t *Trial) put(ctx context.Context, b *Bucket, content []byte) error {
 		return err
 	}
 
-	stored, err := b.s3.StatObject(ctx, b.name, b.object(t.key), minio.StatObjectOptions{})
+	stored, err := b.s3(ctx).StatObject(ctx, b.name, b.object(t.key), minio.StatObjectOptions{})
 	if err == nil && stored.VersionID != "" && stored.VersionID != "null" {
 		t.versions = append(t.versions, stored.VersionID)
 	}
@@ -113,10 +113,10 @@ func (t *Trial) Delete(ctx context.Context) error {
 		return err
 	}
 	for _, id := range t.versions { // backups do not need this right
-		_ = b.s3.RemoveObject(ctx, b.name, b.object(t.key), minio.RemoveObjectOptions{VersionID: id})
+		_ = b.s3(ctx).RemoveObject(ctx, b.name, b.object(t.key), minio.RemoveObjectOptions{VersionID: id})
 	}
 
-	if _, err := b.s3.StatObject(ctx, b.name, b.object(t.key), minio.StatObjectOptions{}); err == nil {
+	if _, err := b.s3(ctx).StatObject(ctx, b.name, b.object(t.key), minio.StatObjectOptions{}); err == nil {
 		return ErrDelayed
 	}
 
@@ -129,7 +129,7 @@ func (t *Trial) KeepsVersions(ctx context.Context) bool {
 		return false
 	}
 
-	rules, err := t.bucket.s3.GetBucketLifecycle(ctx, t.bucket.name)
+	rules, err := t.bucket.s3(ctx).GetBucketLifecycle(ctx, t.bucket.name)
 
 	return err != nil || !slices.ContainsFunc(rules.Rules, t.expiresVersions)
 }
