@@ -14,7 +14,11 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"time"
+
+	"github.com/pleiad/pleiad/internal/base/retry"
 )
 
 // stallTimeout ends a download that receives nothing. The whole of a large file may take any time.
@@ -89,13 +93,38 @@ func publicPart(u *url.URL) string { return u.Scheme + "://" + u.Host + u.Path }
 type StatusError struct {
 	Name, Status string
 	Code         int
+
+	retryAfter time.Duration
 }
 
 func (e *StatusError) Error() string { return e.Name + ": the server answered " + e.Status }
 
-// Download passes the content of an address to use. Unless progress is nil, it reports the number of
-// bytes received.
+// busyStatuses are those with which a server asks for another attempt, or may succeed at one.
+var busyStatuses = []int{
+	http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError,
+	http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,
+}
+
+// Download passes the content of an address to use, at most once. Unless progress is nil, it reports the number of
+// bytes received. It repeats a request to a server that is busy.
 func Download(ctx context.Context, client *http.Client, address string, progress func(int64), use func(io.Reader) error) error {
+	const attempts, longestPause = 6, time.Minute
+
+	for attempt := 0; ; attempt++ {
+		err := downloadOnce(ctx, client, address, progress, use)
+		answer, refused := errors.AsType[*StatusError](err)
+		if !refused || !slices.Contains(busyStatuses, answer.Code) || attempt+1 == attempts {
+			return err
+		}
+
+		pause := max(min(answer.retryAfter, longestPause), retry.Delay(attempt, time.Second, longestPause))
+		if !retry.Pause(ctx, pause) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func downloadOnce(ctx context.Context, client *http.Client, address string, progress func(int64), use func(io.Reader) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stalled := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
@@ -116,7 +145,8 @@ func Download(ctx context.Context, client *http.Client, address string, progress
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return &StatusError{publicPart(req.URL), resp.Status, resp.StatusCode}
+		seconds, _ := strconv.Atoi(resp.Header.Get("Retry-After")) // 0 if it is missing, or a date
+		return &StatusError{publicPart(req.URL), resp.Status, resp.StatusCode, time.Duration(seconds) * time.Second}
 	}
 	return use(&countingReader{r: resp.Body, report: func(total int64) {
 		stalled.Reset(stallTimeout)
