@@ -61,6 +61,7 @@ func TestDriver(t *testing.T) {
 	t.Run("conformance", func(t *testing.T) { testConformance(t, l) })
 	t.Run("bad input", func(t *testing.T) { testBadInput(t, l) })
 	t.Run("host check", func(t *testing.T) { testInspect(t, l) })
+	t.Run("machines that would not boot", func(t *testing.T) { testBootObstacles(t, l) })
 	t.Run("servers compete for machines", func(t *testing.T) { testCompetition(t, l) })
 	t.Run("operators intervene", func(t *testing.T) { testInterventions(t, l) })
 }

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/gophercloud/gophercloud/v2"
@@ -18,6 +21,9 @@ import (
 
 // microversion is the first in which machines can be retired.
 const microversion = "1.61"
+
+// secureBootSince is the first minor version that reports whether a machine has Secure Boot on.
+const secureBootSince = 75
 
 var errNotIronic = errors.New("not Ironic")
 
@@ -83,21 +89,50 @@ func (a *api) signIn(ctx context.Context) error {
 var machineFields = []string{
 	"uuid", "name", "resource_class", "properties", "extra", "instance_uuid", "instance_info", "deploy_interface", "automated_clean",
 	"provision_state", "provision_updated_at", "power_state", "target_power_state", "maintenance", "maintenance_reason", "retired", "last_error",
+	"raid_config", "target_raid_config",
+}
+
+// listing returns the client and the fields with which this Ironic tells the most about its machines.
+func (a *api) listing() (*gophercloud.ServiceClient, []string) {
+	minor, _ := strconv.Atoi(strings.TrimPrefix(a.version, "1.")) // 0 for a version that is not known
+	if minor < secureBootSince {
+		return a.client, machineFields
+	}
+
+	newer := *a.client
+	newer.Microversion = "1." + strconv.Itoa(secureBootSince)
+	return &newer, append(slices.Clone(machineFields), "secure_boot")
 }
 
 // machines returns those of a resource class, or all. They have no cards.
 func (a *api) machines(ctx context.Context, class string) (all []machine, _ error) {
-	pages, err := nodes.List(a.client, nodes.ListOpts{ResourceClass: class, Fields: machineFields}).AllPages(ctx)
+	client, fields := a.listing()
+	pages, err := nodes.List(client, nodes.ListOpts{ResourceClass: class, Fields: fields}).AllPages(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	list, err := nodes.ExtractNodes(pages)
-	for _, n := range list {
+	if err != nil {
+		return nil, err
+	}
+
+	var firmware []struct {
+		SecureBoot bool `json:"secure_boot"` // the library's type does not have it
+	}
+	if err := nodes.ExtractNodesInto(pages, &firmware); err != nil {
+		return nil, err
+	}
+
+	for i, n := range list {
 		if class == "" || n.ResourceClass == class { // Ironic's link to the next page loses the filter
-			all = append(all, machineOf(n))
+			m := machineOf(n)
+			m.secureBoot = firmware[i].SecureBoot
+			all = append(all, m)
 		}
 	}
-	return all, err
+
+	return all, nil
 }
 
 // machinesWithCards is like machines, with the network cards.

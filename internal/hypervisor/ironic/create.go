@@ -76,7 +76,7 @@ func claimOf(spec hypervisor.VMSpec) map[string]any {
 	return map[string]any{"/instance_uuid": spec.ID, "/extra/" + markKey: ours, "/automated_clean": true}
 }
 
-// choose returns the free machine that has waited longest. One that has just failed a deployment thus comes last.
+// choose returns the best free machine. One that has just failed a deployment comes after its equals.
 func (d *Driver) choose(all []machine, spec hypervisor.VMSpec) (machine, error) {
 	all = slices.DeleteFunc(slices.Clone(all), func(m machine) bool {
 		_, wired := m.wire(spec.Networks)
@@ -85,7 +85,7 @@ func (d *Driver) choose(all []machine, spec hypervisor.VMSpec) (machine, error) 
 	free := slices.DeleteFunc(slices.Clone(all), func(m machine) bool { return !m.isFree() })
 	switch {
 	case len(free) > 0:
-		return slices.MinFunc(free, func(a, b machine) int { return a.ProvisionUpdatedAt.Compare(b.ProvisionUpdatedAt) }), nil
+		return slices.MinFunc(free, byPreference), nil
 	case len(all) == 0:
 		return machine{}, d.errorf("has no machine of size %s with a port for each network", spec.Size).WithAction(runCheck)
 	case slices.ContainsFunc(all, machine.isCleaning): // this code lets the controller try again

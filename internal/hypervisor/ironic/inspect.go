@@ -82,6 +82,11 @@ func (in *inspection) checkMachines(all []machine) {
 	for _, f := range problemsOf(all) {
 		in.add("machines", model.SeverityWarning, f.Message, f.Action)
 	}
+	for _, m := range all {
+		if f := m.bootObstacle(); f != nil && m.isFree() {
+			in.add("boot", model.SeverityWarning, f.Message, f.Action)
+		}
+	}
 	if networks := commonNetworks(all); len(networks) > 0 {
 		in.add("networks", model.SeverityOK, strings.Join(networks, ", "), "")
 	} else {

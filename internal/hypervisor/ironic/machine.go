@@ -40,6 +40,8 @@ type machine struct {
 	nodes.Node
 	mark  mark
 	cards []card
+	// secureBoot is known only in lists, and only if the management controller reports it.
+	secureBoot bool
 }
 
 func machineOf(n nodes.Node) machine {
