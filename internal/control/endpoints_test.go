@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/cluster/endpoints"
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
@@ -21,7 +22,7 @@ func TestHostRoutesTheClustersAddress(t *testing.T) {
 	facts.Networks, facts.RoutesFloating, facts.Unsupported = []string{"routed"}, true, nil
 	host := w.Fleet.AddHost("vpc", facts)
 	host.AssignFrom("routed", "100.66.0.100")
-	w.Done(w.s.Hosts.CreateHost(t.Context(), controltest.HostSpec("vpc")))
+	hostID := w.Done(w.s.Hosts.CreateHost(t.Context(), controltest.HostSpec("vpc")))
 	const address = "100.66.0.2"
 	spec := controltest.ClusterSpec("demo", 1)
 	spec.ControlPlaneCount, spec.EndpointIP = new(3), address
@@ -70,4 +71,20 @@ func TestHostRoutesTheClustersAddress(t *testing.T) {
 	serving.Store("demo-master-0")
 	w.Nodes.ReportAll()
 	routesTo("demo-master-0")
+
+	w.SetHook(func(_ context.Context, c sim.Call, _ sim.Moment) error {
+		if c.Op == "Facts" {
+			return model.Errorf(model.CodeHostUnreachable, "the list of subnets is throttled")
+		}
+		return nil
+	})
+	if err := hosts.RequestCheck(t.Context(), w.s.Hosts.Writer, hostID, w.Clock.Now().UnixMilli()); err != nil {
+		t.Fatal(err)
+	}
+	controltest.Await(w.World, store.Hosts, "the host to fail its check", func() bool {
+		return fetch(w.World, store.Hosts, hostID).Unreachable() != nil
+	})
+	serving.Store("demo-master-1")
+	w.Nodes.ReportAll()
+	routesTo("demo-master-1")
 }

@@ -30,6 +30,13 @@ import (
 // ErrNotFound means that the host does not have the VM or disk.
 var ErrNotFound = errors.New("not found on this host")
 
+// QuotaError is the error of Facts if a cloud works, but has not reported its quota. The facts are then
+// complete except for Capacity, MaxVMs and Datastores.
+type QuotaError struct{ Cause error }
+
+func (e *QuotaError) Error() string { return e.Cause.Error() }
+func (e *QuotaError) Unwrap() error { return e.Cause }
+
 // Driver runs VMs on one host. Errors a user can act on are *model.Error with
 // codes HostUnreachable, HostCertificate, HostUnauthorized, HostDriver,
 // HypervisorError, InsufficientCapacity or Unsupported.
@@ -134,6 +141,9 @@ type Image struct {
 	// Owner is the ID of our installation. A host that charges for the remains of an interrupted
 	// upload lists them as its disks, so that they become orphans.
 	Owner string
+	// Progress tells the caller, which ends a copy that stalls, that this one advances. Reading the payload
+	// says the same. It may be nil.
+	Progress func()
 }
 
 // Payload has the parts of an image, such as the metadata tarball and the squashfs for LXD.

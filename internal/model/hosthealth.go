@@ -16,6 +16,9 @@ func (h *Host) Title() string {
 // ConditionReachable records whether a host passed its last health check.
 const ConditionReachable = "Reachable"
 
+// ConditionQuotaKnown is False while a cloud answers, but does not report its quota. Otherwise a host does not have it.
+const ConditionQuotaKnown = "QuotaKnown"
+
 // SameHypervisor reports whether two hosts have the same type of hypervisor, so that each can use
 // copies of the other's VMs and disks.
 func (h *Host) SameHypervisor(other *Host) bool {

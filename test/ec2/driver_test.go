@@ -36,7 +36,7 @@ func TestDriver(t *testing.T) {
 		test func(*testing.T, *cloud)
 	}{
 		{"bad-input", testBadInput}, {"conformance", testConformance}, {"node", testNode}, {"addresses", testAddresses},
-		{"faults", testFaults}, {"interruptions", testInterruptions},
+		{"faults", testFaults}, {"interruptions", testInterruptions}, {"quota-outage", testQuotaOutage}, {"uploads", testUploads},
 	}
 	for _, each := range cases {
 		t.Run(each.name, func(t *testing.T) {

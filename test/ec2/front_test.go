@@ -232,6 +232,7 @@ func (f *front) finish(r request, answer []byte) {
 		var started struct{ SnapshotID string }
 		_ = json.Unmarshal(answer, &started)
 		f.incomplete[started.SnapshotID] = "pending"
+		f.inherit(r, started.SnapshotID)
 	case "ec2:AssignPrivateIpAddresses":
 		address := r.form.Get("PrivateIpAddress.1")
 		former := f.secondary[address]
@@ -242,6 +243,25 @@ func (f *front) finish(r request, answer []byte) {
 		}
 	}
 	f.changed(r, answer)
+}
+
+// inherit gives a new snapshot the content of its parent, if it has one.
+func (f *front) inherit(r request, snapshot string) {
+	var asked struct {
+		ParentSnapshotID string
+		Encrypted        *bool
+	}
+	_ = json.Unmarshal(r.body, &asked)
+	if asked.ParentSnapshotID == "" {
+		return
+	}
+
+	if asked.Encrypted != nil || f.incomplete[asked.ParentSnapshotID] != "" {
+		f.t.Errorf("got %s, want a complete parent, and no choice of encryption", r.body)
+	}
+	if err := os.Link(filepath.Join(f.dir, asked.ParentSnapshotID), filepath.Join(f.dir, snapshot)); err != nil {
+		f.t.Error(err)
+	}
 }
 
 // storeBlock writes a block to its snapshot's file, and returns its index.

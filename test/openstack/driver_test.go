@@ -28,6 +28,7 @@ func TestOpenStack(t *testing.T) {
 		test func(*testing.T, project)
 	}{
 		{"bad-input", testBadInput}, {"quotas", testQuotas}, {"node", testNode}, {"faults", testFaults},
+		{"shared-network", testSharedNetwork}, {"limits", testLimits}, {"outages", testOutages}, {"proxy", testProxy},
 		{"conformance", testConformance}, {"cluster", testCluster},
 	} {
 		t.Run(each.name, func(t *testing.T) { each.test(t, c.addProject(t, each.name)) })

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/aws-sdk-go-v2/service/servicequotas"
 
+	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -94,35 +95,55 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 		Unsupported: slices.Clone(unsupported),
 		Notes:       []string{"nodes hold no addresses of load balancers"},
 	}
-	err := d.call(ctx, "report its resources", queryTimeout, func(ctx context.Context) error {
-		subnets, err := d.network.usableSubnets(ctx)
-		if err != nil {
-			return err
-		}
-		f.Networks = slices.Sorted(maps.Keys(subnets))
-		sizes, err := d.compute.offered(ctx)
-		if err != nil {
-			return err
-		}
-		cpus, err := d.compute.usage(ctx)
-		if err != nil {
-			return err
-		}
-		storage, err := d.volumes.usage(ctx)
-		addCapacity(&f, sizes, cpus, storage)
+	if err := d.call(ctx, "report its resources", queryTimeout, func(ctx context.Context) error { return d.addOffers(ctx, &f) }); err != nil {
+		return f, err
+	}
+
+	if err := d.call(ctx, "report its quota", queryTimeout, func(ctx context.Context) error { return d.addQuotas(ctx, &f) }); err != nil {
+		return f, &hypervisor.QuotaError{Cause: err}
+	}
+
+	return f, nil
+}
+
+func (d *Driver) addOffers(ctx context.Context, f *model.HostFacts) error {
+	subnets, err := d.network.usableSubnets(ctx)
+	if err != nil {
 		return err
-	})
-	return f, err
+	}
+	f.Networks = slices.Sorted(maps.Keys(subnets))
+
+	sizes, err := d.compute.offered(ctx)
+	for _, name := range slices.Sorted(maps.Keys(sizes)) {
+		f.Sizes = append(f.Sizes, model.MachineSize{Name: string(name), Resources: sizes[name]})
+	}
+
+	return err
+}
+
+func (d *Driver) addQuotas(ctx context.Context, f *model.HostFacts) error {
+	cpus, err := d.compute.usage(ctx)
+	if err != nil {
+		return err
+	}
+
+	storage, err := d.volumes.usage(ctx)
+	if err != nil {
+		return err
+	}
+
+	addCapacity(f, cpus, storage)
+	return nil
 }
 
 // addCapacity offers as much memory as the CPUs can come with, because memory has no quota. Without sizes it offers nothing.
-func addCapacity(f *model.HostFacts, sizes sizeList, cpus, storage usage) {
-	for _, name := range slices.Sorted(maps.Keys(sizes)) {
-		size := sizes[name]
-		f.Sizes = append(f.Sizes, model.MachineSize{Name: string(name), Resources: size})
+func addCapacity(f *model.HostFacts, cpus, storage usage) {
+	for _, size := range f.Sizes {
+		memoryPerCPU := size.Resources.Memory / max(1, size.Resources.MilliCPU/1000)
 		f.Capacity.MilliCPU = 1000 * cpus.share()
-		f.Capacity.Memory = max(f.Capacity.Memory, size.Memory/max(1, size.MilliCPU/1000)*cpus.share())
+		f.Capacity.Memory = max(f.Capacity.Memory, memoryPerCPU*cpus.share())
 	}
+
 	f.Capacity.Disk = storage.share() << 30
 	f.Datastores = []model.HostDatastore{{Name: datastore, Type: string(volumeType), Capacity: f.Capacity.Disk, Free: max(0, storage.limit-storage.used) << 30}}
 }

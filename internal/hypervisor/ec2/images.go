@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
@@ -73,13 +74,7 @@ func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 
 func (s snapshots) register(ctx context.Context, image hypervisor.Image, open func() (hypervisor.Payload, error)) error {
 	m := mark{use: useImage, id: image.ID, owner: image.Owner, name: image.Name}
-	snapshot, err := s.ensureUploaded(ctx, m, func() (snapshot types.Snapshot, err error) {
-		err = withDisk(image, open, func(disk *io.SectionReader) (err error) {
-			snapshot, err = s.upload(ctx, m, disk)
-			return err
-		})
-		return snapshot, err
-	})
+	snapshot, err := s.ensureUploaded(ctx, m, func() (types.Snapshot, error) { return s.obtain(ctx, m, image, open) })
 	if err != nil {
 		return err
 	}
@@ -91,6 +86,58 @@ func (s snapshots) register(ctx context.Context, image hypervisor.Image, open fu
 	})
 	return ignore(err, "InvalidAMIName.Duplicate")
 }
+
+// regionUploads lets the zones of a region take turns with an image, so that only the first uploads it.
+var regionUploads driverkit.Locks
+
+// obtain creates the snapshot of an image, if possible from that of another host in the region.
+func (s snapshots) obtain(ctx context.Context, m mark, image hypervisor.Image, open opener) (snapshot types.Snapshot, _ error) {
+	progress := image.Progress
+	if progress == nil {
+		progress = func() {}
+	}
+
+	unlock, err := awaitTurn(ctx, s.region+"/"+image.ID, progress)
+	if err != nil {
+		return snapshot, err
+	}
+	defer unlock()
+
+	others, err := s.list(ctx, filter("tag:"+useTag, string(m.use)), filter("tag:"+idTag, m.id))
+	if err != nil {
+		return snapshot, err
+	}
+
+	if i := slices.IndexFunc(others, func(o types.Snapshot) bool { return o.State == types.SnapshotStateCompleted }); i >= 0 {
+		// The other host may just be deleting its snapshot, or have a key that this one must not use.
+		if derived, err := s.derive(ctx, m, others[i]); err == nil {
+			return derived, nil
+		}
+	}
+
+	err = withDisk(image, open, func(disk *io.SectionReader) (err error) {
+		snapshot, err = s.upload(ctx, m, disk, progress)
+		return err
+	})
+	return snapshot, err
+}
+
+// awaitTurn counts the wait as progress, because the copy that has the turn ends if it stalls.
+func awaitTurn(ctx context.Context, key string, progress func()) (unlock func(), err error) {
+	for {
+		minute, cancel := context.WithTimeout(ctx, time.Minute)
+		unlock, err = regionUploads.Lock(minute, key)
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			return unlock, err
+		}
+
+		progress()
+	}
+}
+
+// opener returns the parts of an image.
+type opener = func() (hypervisor.Payload, error)
 
 // withDisk passes the content of an image's disk to read. It needs a temporary file, because qcow2 cannot be read as a stream.
 func withDisk(image hypervisor.Image, open func() (hypervisor.Payload, error), read func(*io.SectionReader) error) error {

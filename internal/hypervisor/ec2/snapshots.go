@@ -1,34 +1,17 @@
 package ec2
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/ebs"
-	ebstypes "github.com/aws/aws-sdk-go-v2/service/ebs/types"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/google/uuid"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
-	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
-)
-
-const (
-	// blockSize is the only size that EBS's direct API takes.
-	blockSize = 512 << 10
-	uploaders = 8
-	// abandonAfter is the time in minutes after which EBS cancels an upload that has stopped. It allows no shorter one.
-	abandonAfter = 10
 )
 
 // gibibytes rounds up to the unit of EBS.
@@ -53,7 +36,11 @@ func (s snapshots) completed(ctx context.Context, id string, u use) (types.Snaps
 // awaitComplete waits until volumes can be created from a snapshot.
 func (s snapshots) awaitComplete(ctx context.Context, id *string) (snapshot types.Snapshot, err error) {
 	err = await(ctx, func() (bool, error) {
-		if snapshot, err = first(s.list(ctx, filter("snapshot-id", aws.ToString(id)))); snapshot.State == types.SnapshotStateError {
+		err := persist(ctx, func(ctx context.Context) (err error) {
+			snapshot, err = first(s.list(ctx, filter("snapshot-id", aws.ToString(id))))
+			return err
+		})
+		if snapshot.State == types.SnapshotStateError {
 			return false, s.errorf("could not complete snapshot %s: %s", aws.ToString(id), aws.ToString(snapshot.StateMessage)).WithAction("try again")
 		}
 		return snapshot.State == types.SnapshotStateCompleted, ignoreGone(err)
@@ -72,50 +59,6 @@ func (s snapshots) ensureUploaded(ctx context.Context, m mark, upload func() (ty
 	return upload()
 }
 
-// upload creates a snapshot that starts with the content.
-func (s snapshots) upload(ctx context.Context, m mark, content *io.SectionReader) (snapshot types.Snapshot, err error) {
-	request := &ebs.StartSnapshotInput{VolumeSize: new(int64(gibibytes(content.Size()))), Encrypted: new(true), Timeout: aws.Int32(abandonAfter)}
-	for _, t := range s.tags(m) {
-		request.Tags = append(request.Tags, ebstypes.Tag{Key: t.Key, Value: t.Value})
-	}
-	started, err := s.ebs.StartSnapshot(ctx, request)
-	if err != nil {
-		return snapshot, err
-	}
-	count := int32((content.Size() + blockSize - 1) / blockSize)
-	if err = s.putBlocks(ctx, started.SnapshotId, content, count); err == nil {
-		_, err = s.ebs.CompleteSnapshot(ctx, &ebs.CompleteSnapshotInput{SnapshotId: started.SnapshotId, ChangedBlocksCount: &count})
-	}
-	if err == nil {
-		return s.awaitComplete(ctx, started.SnapshotId)
-	}
-	cleanUp, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
-	defer cancel()
-	_ = s.delete(cleanUp, started.SnapshotId) // or it becomes an orphan
-	return snapshot, err
-}
-
-// putBlocks also sends the blocks that have only zeros. On an encrypted volume, a missing block reads as random bytes.
-func (s snapshots) putBlocks(ctx context.Context, id *string, content io.ReaderAt, count int32) error {
-	group, running := errgroup.WithContext(ctx)
-	group.SetLimit(uploaders)
-	for index := int32(0); index < count && running.Err() == nil; index++ {
-		group.Go(func() error {
-			block := make([]byte, blockSize)
-			if _, err := content.ReadAt(block, int64(index)*blockSize); err != nil && !errors.Is(err, io.EOF) {
-				return driverkit.Local(fmt.Errorf("read block %d of the disk: %w", index, err))
-			}
-			sum := sha256.Sum256(block)
-			_, err := s.ebs.PutSnapshotBlock(running, &ebs.PutSnapshotBlockInput{
-				SnapshotId: id, BlockIndex: &index, BlockData: bytes.NewReader(block), DataLength: aws.Int32(blockSize),
-				Checksum: new(base64.StdEncoding.EncodeToString(sum[:])), ChecksumAlgorithm: ebstypes.ChecksumAlgorithmChecksumAlgorithmSha256,
-			})
-			return err
-		})
-	}
-	return cmp.Or(group.Wait(), ctx.Err())
-}
-
 type zeros struct{}
 
 func (zeros) ReadAt(p []byte, _ int64) (int, error) {
@@ -128,7 +71,7 @@ func (zeros) ReadAt(p []byte, _ int64) (int, error) {
 func (s snapshots) blank(ctx context.Context, owner string) (types.Snapshot, error) {
 	m := mark{use: useBlank, id: blankID(owner), owner: owner, name: "start of a new disk"}
 	return s.ensureUploaded(ctx, m, func() (types.Snapshot, error) {
-		return s.upload(ctx, m, io.NewSectionReader(zeros{}, 0, hypervisor.BlankSize))
+		return s.upload(ctx, m, io.NewSectionReader(zeros{}, 0, hypervisor.BlankSize), func() {})
 	})
 }
 

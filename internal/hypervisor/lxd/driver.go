@@ -21,8 +21,7 @@ const (
 	queryTimeout  = 30 * time.Second
 	changeTimeout = 2 * time.Minute
 	createTimeout = 10 * time.Minute // the first VM in a pool unpacks the image
-	uploadTimeout = 30 * time.Minute
-	moveTimeout   = 6 * time.Hour // copies the content of a disk
+	moveTimeout   = 6 * time.Hour    // copies an image, or the content of a disk
 )
 
 // Driver talks to one daemon.

@@ -38,7 +38,7 @@ func (d *Driver) EnsureImage(ctx context.Context, image hypervisor.Image, open f
 	if err := checkID(image.ID); err != nil {
 		return err
 	}
-	return d.call(ctx, "store image "+image.ID, uploadTimeout, func(ctx context.Context) error {
+	return d.call(ctx, "store image "+image.ID, moveTimeout, func(ctx context.Context) error {
 		unlock, err := d.uploads.Lock(ctx, image.ID)
 		if err != nil {
 			return err

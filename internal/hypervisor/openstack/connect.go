@@ -3,11 +3,14 @@ package openstack
 import (
 	"context"
 	"errors"
+	"net/http"
+	"net/url"
 	"slices"
 
 	"github.com/gophercloud/gophercloud/v2"
 	stack "github.com/gophercloud/gophercloud/v2/openstack"
 	"github.com/gophercloud/gophercloud/v2/openstack/identity/v3/tokens"
+	"golang.org/x/net/http/httpproxy"
 
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
@@ -32,15 +35,46 @@ func (Connector) Describe() hypervisor.Description {
 // Connect implements hypervisor.Connector. The fingerprint is empty if a trusted CA has issued the
 // certificates, because a cloud renews those without notice.
 func (Connector) Connect(ctx context.Context, t hypervisor.Target) (hypervisor.Driver, string, error) {
-	c, err := signIn(ctx, t)
+	c, err := open(ctx, t)
 	if err != nil {
 		return nil, "", err
 	}
-	if err := c.findServices(ctx); err != nil {
-		c.transport.CloseIdleConnections()
-		return nil, "", err
-	}
+
 	return &Driver{cloud: c}, c.fingerprint, nil
+}
+
+// open begins a session through the server's proxy. If that fails it tries without, because a proxy for the internet
+// often does not reach a company's own cloud. After a sign-in, it returns the cloud even with an error.
+func open(ctx context.Context, t hypervisor.Target) (*cloud, error) {
+	proxyFor := httpproxy.FromEnvironment().ProxyFunc()
+	proxy := func(r *http.Request) (*url.URL, error) { return proxyFor(r.URL) }
+
+	c, err := openThrough(ctx, t, proxy)
+	used, _ := proxyFor(&url.URL{Scheme: "https", Host: t.Address}) // an invalid one has failed above
+	mayBeProxy := errors.Is(err, model.ErrorOf(model.CodeHostUnreachable)) || errors.Is(err, model.ErrorOf(model.CodeHostCertificate))
+	if used == nil || !mayBeProxy {
+		return c, err
+	}
+
+	direct, directErr := openThrough(ctx, t, nil)
+	if errors.Is(directErr, model.ErrorOf(model.CodeHostUnreachable)) {
+		return c, err
+	}
+
+	return direct, directErr
+}
+
+func openThrough(ctx context.Context, t hypervisor.Target, proxy proxyFunc) (*cloud, error) {
+	c, err := signIn(ctx, t, proxy)
+	if err != nil {
+		return nil, err
+	}
+
+	if err = c.findServices(ctx); err != nil {
+		c.transport.CloseIdleConnections()
+	}
+
+	return c, err
 }
 
 type service struct {
@@ -96,9 +130,23 @@ func (c *cloud) findServices(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		c.provider.EndpointLocator = func(o gophercloud.EndpointOpts) (string, error) { return stack.V3Endpoint(ctx, c.provider, catalog, o) }
+		c.provider.EndpointLocator = func(o gophercloud.EndpointOpts) (string, error) { return c.locate(ctx, catalog, o) }
 		return c.openServices(gophercloud.EndpointOpts{Region: region, Availability: gophercloud.Availability(c.settings.endpoints)})
 	})
+}
+
+// locate returns the endpoint of a service. It does not ask Cinder for its version if the catalog tells it,
+// so that a session can begin while Cinder is down.
+func (c *session) locate(ctx context.Context, catalog *tokens.ServiceCatalog, wanted gophercloud.EndpointOpts) (string, error) {
+	if wanted.Type == "block-storage" {
+		current := wanted
+		current.Aliases, current.Version = []string{"volumev3"}, 0
+		if endpoint, err := stack.V3Endpoint(ctx, c.provider, catalog, current); err == nil {
+			return endpoint, nil
+		}
+	}
+
+	return stack.V3Endpoint(ctx, c.provider, catalog, wanted)
 }
 
 func (c *cloud) openServices(where gophercloud.EndpointOpts) error {

@@ -133,6 +133,9 @@ func (c *session) explain(action string, err error) error {
 		return c.host.Unreachable(action, err)
 	case status == http.StatusUnauthorized, lostCredential(err):
 		return c.rejected()
+	case isOverQuota(err) && strings.Contains(faultOf(err), "servers in group"):
+		return c.host.Errorf(model.CodeInsufficientCapacity, "has no quota left to %s: %s", action, faultOf(err)).
+			WithAction("ask the cloud's administrator to raise the quota server_group_members, or use fewer nodes with strict anti-affinity")
 	case isOverQuota(err):
 		return c.host.Errorf(model.CodeInsufficientCapacity, "has no quota left to %s: %s", action, faultOf(err)).WithAction(raiseQuota)
 	case status == http.StatusForbidden: // HostUnauthorized would stop all logins for a while

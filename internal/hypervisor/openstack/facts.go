@@ -10,6 +10,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/flavors"
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/limits"
 
+	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -100,16 +101,23 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 		Identity: strings.Join([]string{"openstack", d.project.ID, region, d.settings.zone}, ":"), CapacityIsQuota: true, AssignsAddresses: true,
 		Unsupported: slices.Clone(unsupported),
 	}
-	err := d.call(ctx, "report its resources", queryTimeout, func(ctx context.Context) error {
-		if err := d.addOffers(ctx, &f); err != nil {
-			return err
-		}
-		return d.addQuotas(ctx, &f)
-	})
+	if d.cinder.client == nil {
+		f.Unsupported = append(f.Unsupported, model.CapabilityDisks)
+	}
+
+	if err := d.call(ctx, "report its resources", queryTimeout, func(ctx context.Context) error { return d.addOffers(ctx, &f) }); err != nil {
+		return f, err
+	}
+
+	err := d.call(ctx, "report its quota", queryTimeout, func(ctx context.Context) error { return d.addQuotas(ctx, &f) })
 	if len(f.Sizes) == 0 { // which would mean any size
 		f.Capacity, f.Notes = model.Capacity{}, append(f.Notes, "no flavor can be used")
 	}
-	return f, err
+	if err != nil {
+		return f, &hypervisor.QuotaError{Cause: err}
+	}
+
+	return f, nil
 }
 
 func (c *cloud) addOffers(ctx context.Context, f *model.HostFacts) error {
@@ -138,7 +146,6 @@ func (c *cloud) addQuotas(ctx context.Context, f *model.HostFacts) error {
 	}
 	f.Capacity, f.MaxVMs = computeShare(quota.Absolute, servers)
 	if c.cinder.client == nil {
-		f.Unsupported = append(f.Unsupported, model.CapabilityDisks)
 		return nil
 	}
 	store, err := c.cinder.storage(ctx, servers)

@@ -25,21 +25,23 @@ import (
 
 // Inspect implements hypervisor.Inspector.
 func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostReport, error) {
-	c, err := signIn(ctx, t)
-	if err != nil {
+	c, err := open(ctx, t)
+	if c == nil {
 		return model.HostReport{}, err
 	}
 	defer c.transport.CloseIdleConnections()
+
 	in := &inspection{cloud: c}
 	if len(c.regions) > 1 {
 		in.Offer(regionSetting, c.settings.region, c.regions, true)
 	}
-	if err := c.findServices(ctx); errors.Is(err, model.ErrorOf(model.CodeHostDriver)) {
+	if errors.Is(err, model.ErrorOf(model.CodeHostDriver)) {
 		in.Fail("settings", err)
 		return in.HostReport, nil
 	} else if err != nil {
 		return in.HostReport, err
 	}
+
 	for _, check := range []struct {
 		name string
 		run  func(context.Context) error
@@ -135,8 +137,8 @@ func (in *inspection) checkNetworks(ctx context.Context) error {
 			in.Add("networks", model.SeverityWarning, "use a network with exactly one", "network %s has %s for IPv4", name, model.Count(len(own), "subnet"))
 			continue
 		case n.ProjectID != in.project.ID:
-			in.Add("networks", model.SeverityWarning, "use a network of the project, unless the cloud's policy allows that",
-				"network %s belongs to another project, so Neutron may refuse the ports of nodes", name)
+			in.Add("networks", model.SeverityWarning, "find out with 'pleiad host check HOST --trial'; if it does, "+ownNetwork,
+				"network %s belongs to another project, so Neutron may refuse the floating address that a control plane needs", name)
 		default:
 			in.Add("networks", model.SeverityOK, "", "network %s has the addresses %s and the MTU %d", name, own[0].CIDR, n.MTU)
 		}
@@ -211,5 +213,11 @@ func (in *inspection) checkQuotas(ctx context.Context) error {
 	if len(in.Findings) == before {
 		in.Add("quota", model.SeverityOK, "", "no quota of the project is exhausted")
 	}
+
+	if members := nova.MaxServerGroupMembers; members > 0 {
+		in.Add("server groups", model.SeverityOK, "",
+			"a group can have %d servers, so a cluster with strict anti-affinity can have %d workers and still replace one", members, members-1)
+	}
+
 	return nil
 }

@@ -19,6 +19,22 @@ const defaultGroup = "pleiad"
 type network struct {
 	networks.Network
 	mtu.NetworkMTUExt
+	PortSecurityDefault
+}
+
+// PortSecurityDefault is what the ports of a network get. The library can fill only exported parts.
+type PortSecurityDefault struct {
+	// Enabled is nil if the cloud does not let ports choose.
+	Enabled *bool `json:"port_security_enabled"`
+}
+
+// securityFor returns the port security to ask for, or nil for the network's own. Only the owner of a network may choose.
+func (n network) securityFor(filtered bool) *bool {
+	if n.Enabled == nil || *n.Enabled == filtered {
+		return nil
+	}
+
+	return &filtered
 }
 
 // networks returns those that the host may use, by their name, or by their ID if the name is ambiguous.

@@ -109,20 +109,14 @@ func (api neutron) createPort(ctx context.Context, spec hypervisor.VMSpec, index
 		}
 		wanted.SecurityGroups, wanted.AllowedAddressPairs = &[]string{group}, pairsOf(n)
 	}
-	created, err := ports.Create(ctx, api.client, portsecurity.PortCreateOptsExt{CreateOptsBuilder: wanted, PortSecurityEnabled: &n.Filtered}).Extract()
-	if err != nil {
-		return port{}, err
-	}
-	return port{*created, m}, nil
-}
 
-// pairsOf returns the floating addresses as Neutron lets them pass.
-func pairsOf(n model.VMNetwork) []ports.AddressPair {
-	pairs := []ports.AddressPair{}
-	for _, address := range n.Floating {
-		pairs = append(pairs, ports.AddressPair{IPAddress: address})
+	request := portsecurity.PortCreateOptsExt{CreateOptsBuilder: wanted, PortSecurityEnabled: known[n.Network].securityFor(n.Filtered)}
+	created, err := ports.Create(ctx, api.client, request).Extract()
+	if err != nil {
+		return port{}, api.explainPort(n, err)
 	}
-	return pairs
+
+	return port{*created, m}, nil
 }
 
 // SetFloating implements hypervisor.Filters.
@@ -138,14 +132,12 @@ func (d *Driver) SetFloating(ctx context.Context, vmID string, n model.VMNetwork
 }
 
 func (api neutron) allowFloating(ctx context.Context, p port, n model.VMNetwork) error {
-	allowed := func(address string) bool {
-		return slices.ContainsFunc(p.AllowedAddressPairs, func(pair ports.AddressPair) bool { return pair.IPAddress == address })
-	}
-	current := len(p.AllowedAddressPairs) == len(n.Floating) && !slices.ContainsFunc(n.Floating, func(a string) bool { return !allowed(a) })
-	if current || !n.Filtered {
+	wanted := pairsOf(n)
+	if !n.Filtered || slices.Equal(addressesOf(p.AllowedAddressPairs), addressesOf(wanted)) {
 		return nil
 	}
-	return ports.Update(ctx, api.client, p.ID, ports.UpdateOpts{AllowedAddressPairs: new(pairsOf(n))}).Err
+
+	return api.explainPort(n, ports.Update(ctx, api.client, p.ID, ports.UpdateOpts{AllowedAddressPairs: &wanted}).Err)
 }
 
 func (api neutron) deletePorts(ctx context.Context, id string) error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -31,8 +32,11 @@ type session struct {
 	locks       driverkit.Locks // by the ID or the name of an object
 }
 
+// proxyFunc chooses the proxy of a request. If it is nil, there is none.
+type proxyFunc func(*http.Request) (*url.URL, error)
+
 // signIn returns a cloud whose services are not open yet.
-func signIn(ctx context.Context, t hypervisor.Target) (_ *cloud, err error) {
+func signIn(ctx context.Context, t hypervisor.Target, proxy proxyFunc) (_ *cloud, err error) {
 	c := newCloud(&session{host: driverkit.HostOf(t)})
 	if strings.HasPrefix(t.Address, "unix:") {
 		return nil, model.Errorf(model.CodeHostDriver, "OpenStack cannot be reached through a socket").WithAction("give the address of Keystone")
@@ -43,6 +47,7 @@ func signIn(ctx context.Context, t hypervisor.Target) (_ *cloud, err error) {
 	if c.transport, err = driverkit.NewHTTPS(t.Fingerprint, answerTimeout); err != nil {
 		return nil, err
 	}
+	c.transport.Proxy = proxy
 	c.fingerprint, _ = pki.ParseFingerprint(t.Fingerprint) // the transport has checked it
 	c.provider = &gophercloud.ProviderClient{HTTPClient: *c.transport.Client(), RetryFunc: cloudkit.RetryOverloaded}
 	c.provider.UseTokenLock()

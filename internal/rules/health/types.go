@@ -208,6 +208,10 @@ var Types = []Type{
 		Meaning: "The host does not answer, or rejects the login.",
 	},
 	{
+		Name: model.ConditionQuotaKnown, Of: "host on EC2 or OpenStack",
+		Meaning: "The cloud does not report its quota, so Pleiad places nodes by the last one.",
+	},
+	{
 		Name: "FileAvailable", Of: "image",
 		Meaning: "No running server has the image file. Start the server named in the message, or upload the file again.",
 	},

@@ -141,25 +141,38 @@ func (r *Router) isConfirmed(id string, v *model.VM) bool {
 	return last.vmID == v.ID && r.Now()-last.time < confirmEvery.Milliseconds()
 }
 
+// route also asks a host that has failed its health check, which needs far more of a cloud than a route does.
 func (r *Router) route(ctx context.Context, v *model.VM) error {
 	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
 	defer cancel()
-	return r.Sessions.Do(ctx, v.HostID, func(d hypervisor.Driver) error {
-		router, ok := d.(hypervisor.Router)
-		if !ok {
-			return model.Errorf(model.CodeUnsupported, "the driver of host %s cannot route addresses, although its facts say so", v.Host)
+
+	h, err := store.Hosts.Get(r.Store, v.HostID)
+	if err != nil {
+		return err
+	}
+
+	d, err := r.Sessions.Driver(ctx, h)
+	if err != nil {
+		return err
+	}
+
+	router, ok := d.(hypervisor.Router)
+	if !ok {
+		return model.Errorf(model.CodeUnsupported, "the driver of host %s cannot route addresses, although its facts say so", v.Host)
+	}
+
+	for _, text := range v.Networks[0].Floating {
+		address, err := netip.ParseAddr(text)
+		if err != nil {
+			return err
 		}
-		for _, text := range v.Networks[0].Floating {
-			address, err := netip.ParseAddr(text)
-			if err == nil {
-				err = router.RouteFloating(ctx, v.Instance(), address)
-			}
-			if err != nil {
-				return err
-			}
+
+		if err := router.RouteFloating(ctx, v.Instance(), address); err != nil {
+			return err
 		}
-		return nil
-	})
+	}
+
+	return nil
 }
 
 // record stores the result of routing a cluster's address to a node.

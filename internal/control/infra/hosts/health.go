@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -166,6 +168,11 @@ func (r *Reconciler) check(ctx context.Context, w *reconcile.Writer, h *model.Ho
 	if err == nil {
 		facts, err = d.Facts(ctx)
 	}
+	noQuota, _ := errors.AsType[*hypervisor.QuotaError](err)
+	if noQuota != nil && !errors.Is(ctx.Err(), context.Canceled) {
+		err = nil
+	}
+
 	again = FactsInterval
 	reachable := model.Condition{Type: model.ConditionReachable, Status: "True", Time: r.Now()}
 	if err != nil {
@@ -193,8 +200,25 @@ func (r *Reconciler) check(ctx context.Context, w *reconcile.Writer, h *model.Ho
 		if err != nil {
 			return store.Hosts.Put(tx, h)
 		}
-		return setFacts(r.Base, tx, h, facts)
+		return setFacts(r.Base, tx, h, r.settleQuota(h, facts, noQuota))
 	})
+}
+
+// settleQuota returns the facts to store. If a cloud has not reported its quota, they keep the last one, and the host says so.
+func (r *Reconciler) settleQuota(h *model.Host, facts model.HostFacts, failure *hypervisor.QuotaError) model.HostFacts {
+	if failure == nil {
+		h.Conditions = slices.DeleteFunc(h.Conditions, func(c model.Condition) bool { return c.Type == model.ConditionQuotaKnown })
+		return facts
+	}
+
+	cause := explain(r.Base, h, failure.Cause)
+	h.Conditions = model.SetCondition(h.Conditions, model.Condition{
+		Type: model.ConditionQuotaKnown, Status: "False", Reason: string(cause.Code), Time: r.Now(),
+		Message: "Pleiad uses the last known quota, because " + cause.Message, Action: cause.Action,
+	})
+
+	facts.Capacity, facts.MaxVMs, facts.Datastores = h.Facts.Capacity, h.Facts.MaxVMs, h.Facts.Datastores
+	return facts
 }
 
 // RequestCheck asks for a health check of a host that did not answer a request. The

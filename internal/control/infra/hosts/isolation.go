@@ -2,10 +2,12 @@ package hosts
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 
 	"github.com/pleiad/pleiad/internal/base/retry"
+	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -159,7 +161,7 @@ func (r *Reconciler) probe(ctx context.Context) bool {
 				_, err = d.Facts(ctx)
 				_ = d.Close() // best effort
 			}
-			reached <- err == nil
+			reached <- err == nil || errors.As(err, new(*hypervisor.QuotaError))
 		})
 	}
 	for range candidates {

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// OperationTimeout bounds one attempt to create or delete a VM or disk, including the
+	// OperationTimeout bounds one attempt to create or delete a VM or disk, apart from the
 	// copy of its image.
 	OperationTimeout = time.Hour
 	// CreateDeadline is how long creating a VM or disk is retried before it fails with the last

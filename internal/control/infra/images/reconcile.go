@@ -22,13 +22,9 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 )
 
-const (
-	// ParallelCopies is how many hosts an image is copied to at once. More copies would only
-	// compete for this server's bandwidth.
-	ParallelCopies = 4
-	// copyTimeout bounds the copy to one host.
-	copyTimeout = 45 * time.Minute
-)
+// ParallelCopies is how many hosts an image is copied to at once. More copies would only
+// compete for this server's bandwidth.
+const ParallelCopies = 4
 
 // Name implements reconcile.Noun.
 func (r *Reconciler) Name() string { return Noun }
@@ -217,14 +213,21 @@ func (r *Reconciler) Ensure(ctx context.Context, w *reconcile.Writer, imageID st
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
-	defer cancel()
+
+	// A second caller waits here, because in the driver its copy would seem to stall.
+	unlock, err := r.copying.Lock(ctx, store.Key(imageID, h.ID))
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
 	d, err := r.Sessions.Reach(ctx, h)
 	if err != nil {
 		return err
 	}
+
 	image := hypervisor.Image{ID: img.ID, Name: img.Name, SHA256: img.SHA256, Node: img.Node != nil, Owner: r.Owner}
-	err = d.EnsureImage(ctx, image, func() (hypervisor.Payload, error) {
+	err = copyUntilStalled(ctx, d, image, func(ctx context.Context) (hypervisor.Payload, error) {
 		if err := r.Files.Await(ctx, img.ID); err != nil {
 			return hypervisor.Payload{}, err
 		}

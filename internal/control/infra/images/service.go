@@ -8,6 +8,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/hypervisor"
+	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -51,6 +52,8 @@ type Reconciler struct {
 	Files      *Files
 	Types      ClusterTypes
 	Owner      string // id of this installation
+
+	copying driverkit.Locks // by image and host
 }
 
 // Copies reads and updates the records of which hosts have which images.

@@ -95,8 +95,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if err != nil {
 		return 0, store.IgnoreNotFound(err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, hosts.OperationTimeout)
-	defer cancel()
+
+	// A creation sets its limit once the host has the image.
+	if v.Deleting || v.State != model.VMCreating {
+		limited, cancel := context.WithTimeout(ctx, hosts.OperationTimeout)
+		defer cancel()
+		ctx = limited
+	}
+
 	switch {
 	case v.Deleting && v.Undo.IsSet():
 		return 0, w.UpdateLedgers(ctx, func(tx *store.Tx) error { return r.keep(tx, id) })
@@ -200,6 +206,10 @@ func (r *Reconciler) createOnHost(ctx context.Context, w *reconcile.Writer, v *m
 		return err
 	}
 	watch.lap("Wait for the image on the host")
+
+	ctx, cancel := context.WithTimeout(ctx, hosts.OperationTimeout)
+	defer cancel()
+
 	spec, err := r.Describe(v)
 	if err != nil {
 		return err
