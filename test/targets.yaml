@@ -549,14 +549,14 @@ targets:
     days: 60
     paths: internal/hypervisor/lxd/ deploy/package/ nodeimage/common/ test/host/
     parts:
-      - {name: incus-postgresql, minutes: 15, paths: kinds/postgresql/ internal/control/cluster/trials/, with: {RUN: TestPackage/incus-postgresql}}
+      - {name: incus-postgresql, minutes: 12, paths: kinds/postgresql/ internal/control/cluster/trials/, with: {RUN: TestPackage/incus-postgresql}}
       - {name: incus-swarm, minutes: 12, paths: kinds/swarm/, with: {RUN: TestPackage/incus-swarm}}
-      - {name: incus-kubernetes, minutes: 18, paths: nodeimage/kubernetes/files, with: {RUN: TestPackage/incus-kubernetes}}
-      - {name: lxd-postgresql, minutes: 15, paths: kinds/postgresql/ internal/control/cluster/trials/, with: {RUN: TestPackage/lxd-postgresql}}
+      - {name: incus-kubernetes, minutes: 12, paths: nodeimage/kubernetes/files, with: {RUN: TestPackage/incus-kubernetes}}
+      - {name: lxd-postgresql, minutes: 12, paths: kinds/postgresql/ internal/control/cluster/trials/, with: {RUN: TestPackage/lxd-postgresql}}
       - {name: lxd-swarm, minutes: 12, paths: kinds/swarm/, with: {RUN: TestPackage/lxd-swarm}}
-      - {name: lxd-kubernetes, minutes: 18, paths: nodeimage/kubernetes/files, with: {RUN: TestPackage/lxd-kubernetes}}
-      - {name: incus-devbox, minutes: 12, paths: internal/devbox/, with: {RUN: TestDevbox/incus}}
-      - {name: lxd-devbox, minutes: 12, paths: internal/devbox/, with: {RUN: TestDevbox/lxd}}
+      - {name: lxd-kubernetes, minutes: 12, paths: nodeimage/kubernetes/files, with: {RUN: TestPackage/lxd-kubernetes}}
+      - {name: incus-devbox, minutes: 16, paths: internal/devbox/, with: {RUN: TestDevbox/incus}}
+      - {name: lxd-devbox, minutes: 16, paths: internal/devbox/, with: {RUN: TestDevbox/lxd}}
 
   - target: test-incus
     shows: a Kubernetes cluster on Incus 6.0

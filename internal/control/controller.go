@@ -265,7 +265,7 @@ func New(cfg Config) *Controller {
 	diskReconciler := &disks.Reconciler{Base: base, Sessions: sessions, Ledger: ledger, Owner: cfg.Identity.ID}
 	vmReconciler := &vms.Reconciler{
 		Base: base, Ledger: ledger, Sessions: sessions, Images: imageReconciler, Disks: diskReconciler,
-		Nodes: nodes, Tracker: nodes.Tracker, Owner: cfg.Identity.ID,
+		Nodes: nodes, Tracker: nodes.Tracker, Calls: switchboard, Owner: cfg.Identity.ID,
 	}
 	sweeper := &orphans.Sweeper{Base: base, Ledger: ledger, Sessions: sessions, VMs: vmReconciler, Disks: diskReconciler, Owner: cfg.Identity.ID}
 	hostService := &hosts.Service{

@@ -28,7 +28,7 @@ type Optional interface {
 	ConsoleTail(ctx context.Context, id string, max int) (string, error)
 
 	// CreateDisk creates a persistent disk. It succeeds if a disk with that ID exists. The first
-	// BlankSize bytes of a new disk must read as zeros.
+	// BlankSize bytes of a new disk must read as zeros, unless the host's facts have NoisyDisks.
 	CreateDisk(ctx context.Context, spec DiskSpec) error
 	// GrowDisk enlarges a disk to size bytes, even while it is attached. It succeeds if the disk
 	// has that size, and returns Unsupported if it is larger.

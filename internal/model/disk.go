@@ -41,6 +41,8 @@ type Disk struct {
 	Blank         bool     `json:"blank,omitempty" client:"-" doc:"Whether the disk is a data disk that has never been attached."`
 	Data          DiskData `json:"data,omitzero" client:"-"`
 	SetAsideUntil int64    `json:"setAsideUntil,omitempty" doc:"Set if a cluster has given the disk up, but it may have the only copy of some data. It takes no quota, and is deleted at this time unless somebody attaches, assigns or resizes it. Milliseconds since the Unix epoch."`
+	// Noisy is set until a new disk of a host with NoisyDisks has been attached, and so cleared.
+	Noisy bool `json:"noisy,omitempty" client:"-"`
 	// Protected is set when a cluster leaves the disk behind, until an owner assigns or unassigns it.
 	Protected    bool     `json:"protected,omitempty" doc:"Whether only owners may use, change and delete the disk, because it has the data of a former cluster."`
 	FormerOwners []string `json:"formerOwners,omitempty" doc:"Owners of that cluster. They own a protected disk while they contribute to its project."`

@@ -215,6 +215,9 @@ type HostFacts struct {
 
 	RestrictsSources bool `json:"restrictsSources,omitempty" doc:"Whether the host can enforce the allowed sources of a VM."`
 
+	// NoisyDisks is set if a new disk may not read as zeros. The first node that gets it then clears its start.
+	NoisyDisks bool `json:"noisyDisks,omitempty" client:"-"`
+
 	Devices []HostDevice `json:"devices,omitempty" doc:"PCI devices that the host passes through to VMs. Fixed sizes list their own."`
 
 	// Without these, a host makes VMs of any size on its own hardware, and has all capabilities.

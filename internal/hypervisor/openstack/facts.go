@@ -100,6 +100,7 @@ func (d *Driver) Facts(ctx context.Context) (model.HostFacts, error) {
 		Hypervisor: "OpenStack, project " + d.project.Name, Architecture: "x86_64", Isolation: model.IsolationVM, Machines: hypervisors,
 		Identity: strings.Join([]string{"openstack", d.project.ID, region, d.settings.zone}, ":"), CapacityIsQuota: true, AssignsAddresses: true,
 		Unsupported: slices.Clone(unsupported),
+		NoisyDisks:  true, // an encrypted volume reads as noise, and a project cannot tell which types are
 	}
 	if d.cinder.client == nil {
 		f.Unsupported = append(f.Unsupported, model.CapabilityDisks)

@@ -75,7 +75,11 @@ func (d *driver) Disks(ctx context.Context) ([]hypervisor.Disk, error) {
 	var list []hypervisor.Disk
 	err := d.host.call(ctx, "Disks", "", func() error {
 		for id, k := range d.host.visibleDisks() {
-			list = append(list, hypervisor.Disk{ID: id, Owner: k.spec.Owner, VMs: slices.Sorted(maps.Keys(k.at))})
+			found := hypervisor.Disk{ID: id, Owner: k.spec.Owner, VMs: slices.Sorted(maps.Keys(k.at))}
+			if d.host.facts.NoisyDisks { // only block devices can be
+				found.Serial = id
+			}
+			list = append(list, found)
 		}
 		return nil
 	})

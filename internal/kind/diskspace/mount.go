@@ -14,3 +14,8 @@ var MountScript string
 //
 //go:embed scripts/grow.sh
 var GrowScript string
+
+// ClearScript makes a new disk blank, unless it has a file system or partitions. It takes the disk's serial number.
+//
+//go:embed scripts/clear.sh
+var ClearScript string

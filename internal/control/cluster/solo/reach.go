@@ -1,24 +1,18 @@
 package solo
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
-	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/infra/calls"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/call"
 )
 
-const (
-	// silentAfter is the silence after which a node is not called, so that nobody waits for it in vain.
-	silentAfter = time.Minute
-	// maxComplaint is how much of a program's standard error an error has, in bytes.
-	maxComplaint = 1 << 10
-)
+// silentAfter is the silence after which a node is not called, so that nobody waits for it in vain.
+const silentAfter = time.Minute
 
 // Dial connects to a TCP address or a Unix socket from inside a node.
 func (s *Service) Dial(ctx context.Context, id, address string) (net.Conn, error) {
@@ -35,20 +29,12 @@ func (s *Service) Run(ctx context.Context, id string, argv ...string) error {
 	if err != nil {
 		return err
 	}
-	var complaint []byte
-	end, err := conn.Run(ctx, call.Request{Argv: argv}, nil, func(f call.Frame) error {
-		complaint = append(complaint, f.Stderr...)
-		complaint = complaint[max(0, len(complaint)-maxComplaint):]
-		return nil
-	})
-	switch {
-	case errors.Is(err, call.ErrLost):
+
+	if err = calls.Run(ctx, conn, v, argv...); errors.Is(err, call.ErrLost) {
 		return noAnswer(v)
-	case err != nil, end == call.End{}:
-		return err
 	}
-	why := cmp.Or(strings.TrimSpace(end.Failure+string(complaint)), fmt.Sprint("exit code ", end.ExitCode))
-	return model.Errorf(model.CodeNodeStepFailed, "a command failed in VM %s: %s", v.Name, model.ClipBytes(model.Printable(why), maxComplaint))
+
+	return err
 }
 
 func (s *Service) connect(ctx context.Context, id string) (*call.Conn, *model.VM, error) {

@@ -152,7 +152,7 @@ func SetAttached(tx *store.Tx, diskID, vmID string) error {
 	}
 	d.State, d.VMs = model.DiskDetached, []string{}
 	if vmID != "" {
-		d.State, d.VMs, d.Blank = model.DiskAttached, []string{vmID}, false
+		d.State, d.VMs, d.Blank, d.Noisy = model.DiskAttached, []string{vmID}, false, false
 	}
 	return store.Disks.Put(tx, d)
 }

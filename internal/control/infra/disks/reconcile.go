@@ -95,7 +95,7 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, d *model.D
 	err := r.Sessions.Do(ctx, d.HostID, func(host hypervisor.Driver) error { return r.createOn(ctx, host, d) })
 	if err == nil {
 		return r.change(ctx, w, d.ID, func(tx *store.Tx, d *model.Disk) error {
-			d.State, d.Conditions = model.DiskDetached, nil
+			d.State, d.Conditions, d.Noisy = model.DiskDetached, nil, startsWithNoise(tx, d)
 			return r.EndOpen(tx, d.ID, opCreate, nil)
 		})
 	}
@@ -113,6 +113,17 @@ func (r *Reconciler) create(ctx context.Context, w *reconcile.Writer, d *model.D
 		d.State, d.Error = model.DiskError, cause
 		return r.EndOpen(tx, d.ID, opCreate, cause)
 	})
+}
+
+// startsWithNoise reports whether a disk that was just created has nothing but what its storage has left in it.
+func startsWithNoise(r store.Reader, d *model.Disk) bool {
+	if d.SourceID != "" { // the source cannot be attached while it is being copied
+		source, err := store.Disks.Get(r, d.SourceID)
+		return err == nil && source.Noisy
+	}
+
+	h, err := store.Hosts.Get(r, d.HostID)
+	return err == nil && h.Facts.NoisyDisks
 }
 
 func (r *Reconciler) createOn(ctx context.Context, host hypervisor.Driver, d *model.Disk) error {

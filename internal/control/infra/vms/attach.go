@@ -170,6 +170,9 @@ func attachDisks(ctx context.Context, j *job) error {
 		if err != nil {
 			return err
 		}
+		if err := clearNewDisk(ctx, j, disk); err != nil {
+			return err
+		}
 		j.Disks.RemoveLeft(ctx, j.w, at.ID)
 	}
 	return nil

@@ -3,6 +3,7 @@ package vms
 import (
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/infra/calls"
 	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/images"
@@ -27,6 +28,7 @@ type Reconciler struct {
 	Disks    *disks.Reconciler
 	Nodes    Bootstrapper
 	Tracker  *nodes.Tracker
+	Calls    *calls.Switchboard
 	Owner    string // id of this installation
 }
 
