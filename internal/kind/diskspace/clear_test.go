@@ -10,18 +10,20 @@ import (
 func TestOnlyNoiseIsCleared(t *testing.T) {
 	const (
 		blank   = "truncate -s 600M disk"
-		noise   = "yes noise | head -c 161M >disk; " + blank
+		noise   = "head -c 2M /dev/urandom >disk; " + blank + "; echo noise | dd of=disk bs=1M seek=159 conv=notrunc"
+		text    = noise + "; yes row | head -c 4K | dd of=disk conv=notrunc"
 		summary = "stat --format %b disk; cksum disk"
 	)
 	for name, tt := range map[string]struct {
-		prepare string
-		cleared bool
+		prepare, raw string
+		cleared      bool
 	}{
-		"noise":               {noise, true},
-		"interrupted attempt": {noise + "; fallocate --punch-hole --length 100M disk", true},
-		"blank and thin":      {blank, false},
-		"file system":         {noise + "; mkfs.ext4 -q disk", false},
-		"swap":                {noise + "; mkswap disk", false},
+		"noise":                      {noise, "true", true},
+		"interrupted attempt":        {noise + "; fallocate --punch-hole --offset 1M --length 100M disk", "true", true},
+		"leftovers on a data disk":   {text, "false", true},
+		"a header in a raw volume":   {text, "true", false},
+		"blank and thin":             {blank, "false", false},
+		"file system on a data disk": {noise + "; mkfs.ext4 -q disk", "false", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -38,7 +40,7 @@ func TestOnlyNoiseIsCleared(t *testing.T) {
 
 			run(tt.prepare)
 			before := run(summary)
-			run(fakeMount+ClearScript, "serial")
+			run(fakeMount+ClearScript, "serial", tt.raw)
 			if changed := run(summary) != before; changed != tt.cleared {
 				t.Fatalf("got a changed disk: %t, want %t", changed, tt.cleared)
 			}

@@ -15,7 +15,8 @@ var MountScript string
 //go:embed scripts/grow.sh
 var GrowScript string
 
-// ClearScript makes a new disk blank, unless it has a file system or partitions. It takes the disk's serial number.
+// ClearScript makes a new disk blank, unless it seems to have been used. It takes the disk's serial number, and
+// whether it may be a raw volume.
 //
 //go:embed scripts/clear.sh
 var ClearScript string

@@ -35,7 +35,7 @@ func (w *world) awaitClearing() *call.Conn {
 
 	disk := list(w, store.Disks)[0]
 	first, err := conn.Receive()
-	if want := []string{"sh", "-c", diskspace.ClearScript, "sh", disk.Volume}; err != nil || !slices.Equal(first.Request.Argv, want) {
+	if want := []string{"sh", "-c", diskspace.ClearScript, "sh", disk.Volume, "false"}; err != nil || !slices.Equal(first.Request.Argv, want) {
 		w.T.Fatalf("got %+v and error %v, want the request to clear %s", first.Request, err, disk.Volume)
 	}
 	if attachedTo(get(w, store.VMs, node.ID)) != nil || !disk.Noisy {

@@ -3,6 +3,7 @@ package vms
 import (
 	"context"
 	"errors"
+	"strconv"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/infra/calls"
@@ -32,7 +33,8 @@ func clearNewDisk(ctx context.Context, j *job, disk *model.Disk) error {
 		return err
 	}
 
-	if err := j.runClear(ctx, at); err != nil {
+	mayBeRaw := !disk.IsDataDisk() // a cluster does not tell how it uses a volume
+	if err := j.runClear(ctx, at, mayBeRaw); err != nil {
 		// The task may end here, and the disk must then be free for another node.
 		return errors.Join(err, j.host.DetachDisk(ctx, j.vm.Instance(), disk.Volume))
 	}
@@ -40,7 +42,7 @@ func clearNewDisk(ctx context.Context, j *job, disk *model.Disk) error {
 	return nil
 }
 
-func (j *job) runClear(ctx context.Context, at *model.AttachedDisk) error {
+func (j *job) runClear(ctx context.Context, at *model.AttachedDisk, mayBeRaw bool) error {
 	limited, cancel := context.WithTimeout(ctx, clearTimeout)
 	defer cancel()
 
@@ -50,7 +52,7 @@ func (j *job) runClear(ctx context.Context, at *model.AttachedDisk) error {
 			continue
 		}
 
-		err = calls.Run(limited, conn, j.vm, "sh", "-c", diskspace.ClearScript, "sh", at.Serial)
+		err = calls.Run(limited, conn, j.vm, "sh", "-c", diskspace.ClearScript, "sh", at.Serial, strconv.FormatBool(mayBeRaw))
 		if interrupted := errors.Is(err, call.ErrLost) || limited.Err() != nil; !interrupted {
 			return err
 		}
