@@ -143,7 +143,7 @@ type Image struct {
 	Owner string
 	// Progress tells the caller, which ends a copy that stalls, that this one advances. Reading the payload
 	// says the same. It may be nil.
-	Progress func()
+	Progress func() `json:"-"`
 }
 
 // Payload has the parts of an image, such as the metadata tarball and the squashfs for LXD.
