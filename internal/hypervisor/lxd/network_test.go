@@ -73,8 +73,9 @@ func restartAll(t *testing.T, host lxdtest.Host, d hypervisor.Driver, ids []stri
 	change := map[string]any{"config": map[string]string{"ipv4.dhcp.expiry": "2h"}}
 	must(t, c, http.MethodPatch, lxdapi.Path("networks", host.Config.Bridge), change)
 
+	upgraded := connect(t, hypervisor.Target{Address: "unix:" + host.Socket}) // a session looks for such interfaces only until it finds none
 	for _, id := range ids {
-		if err := d.StartVM(t.Context(), id); err != nil {
+		if err := upgraded.StartVM(t.Context(), id); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -130,6 +130,7 @@ func TestBridgeWithoutAddress(t *testing.T) {
 	if err := s.createNode(t, model.VMNetwork{Network: "br0", IPAddress: "100.64.1.5", Filtered: true, Floating: []string{"100.64.1.9"}}); err != nil {
 		t.Fatal(err)
 	}
+	s.answers["GET /1.0/instances"] = []object{}
 	s.answers["PUT "+stubInstance+"/state"] = nil
 	s.answers["PUT "+stubInstance] = refusal{http.StatusInternalServerError, "Failed to add route {Dst: 100.64.1.9/32 Gw: 100.64.1.5}: network is unreachable"}
 	wantUnsupported(t, connect(t, s.target).StartVM(t.Context(), stubID), "Gw: 100.64.1.5")
