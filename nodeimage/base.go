@@ -19,10 +19,27 @@ const baseStage = 1
 // excluded lists directories of /usr/share that a node does not need.
 var excluded = []string{"doc", "man", "info", "locale", "lintian"}
 
+// clientPackages serve volumes and confine containers. They work only in a node that has a kernel to itself.
+var clientPackages = []string{"apparmor", "nfs-common", "open-iscsi"}
+
+const clientsScript = "machine/clients.sh"
+
+// baseHook returns the script that finishes the Debian system of a recipe.
+func baseHook(r *recipe) ([]byte, error) {
+	script, err := fs.ReadFile(r.common, "customize.sh")
+	if err != nil || !r.Base.Clients {
+		return script, err
+	}
+
+	clients, err := embedded.ReadFile(clientsScript)
+
+	return slices.Concat(script, clients), err
+}
+
 // base builds the Debian system of a node, as a stage of the cache c.
 func (b *builder) base(ctx context.Context, c *cache, stage string) (_ entry, err error) {
 	r := b.release.recipe
-	script, err := fs.ReadFile(r.common, "customize.sh")
+	script, err := baseHook(r)
 	if err != nil {
 		return entry{}, err
 	}
@@ -63,6 +80,10 @@ func (b *builder) sources(ctx context.Context) ([]string, error) {
 
 func (b *builder) bootstrap(ctx context.Context, root, hook string, sources []string, step *step) (string, error) {
 	base := b.release.recipe.Base
+	if base.Clients {
+		base.Packages = slices.Concat(base.Packages, clientPackages)
+	}
+
 	args := []string{
 		"--verbose", "--mode=root", "--variant=minbase", "--format=directory", "--architectures=" + b.arch,
 		"--include=" + strings.Join(base.Packages, ","),

@@ -66,6 +66,9 @@ type Options struct {
 	Packages []string
 	// Formats are the formats to build. The default is LXD.
 	Formats []string
+	// Hardware makes the disk boot on physical machines with Secure Boot, software RAID or any disk
+	// controller that Debian knows. It needs the format QCOW2.
+	Hardware bool
 	// Output is the path of the archive or package. The default is a file in the working
 	// directory. An existing file is replaced once the new one is complete.
 	Output string
@@ -218,6 +221,9 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	}
 	if o.Formats, err = chooseFormats(o.Formats, b.arch); err != nil {
 		return nil, err
+	}
+	if o.Hardware && !slices.Contains(o.Formats, QCOW2) {
+		return nil, errors.New("--hardware changes only the disk that Ironic deploys: add --format qcow2, or leave it out for your own machines")
 	}
 	if o.AgentPath != "" {
 		if err := b.useAgent(ctx, o.AgentPath); err != nil {

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -33,41 +35,76 @@ func machineFiles(folder string) (map[string]string, error) {
 	return recipeFiles(shared, own)
 }
 
+// diskContent is what a bootable disk adds to the node's root file system.
+type diskContent struct {
+	Files    map[string]string
+	Packages []string
+	// Scripts run next to the root file system.
+	Scripts map[string]string
+}
+
+// contentOfDisk returns that for VMs, or that for physical machines, which boots more slowly.
+func contentOfDisk(hardware bool) (diskContent, error) {
+	c := diskContent{Packages: append([]string{"tiny-initramfs"}, clientPackages...), Scripts: map[string]string{}}
+	for _, name := range []string{"machine/disk/install.sh", "machine/disk/assemble.sh", clientsScript} {
+		script, err := embedded.ReadFile(name)
+		if err != nil {
+			return c, err
+		}
+		c.Scripts[path.Base(name)] = string(script)
+	}
+
+	var err error
+	if c.Files, err = machineFiles("disk"); err != nil || !hardware {
+		return c, err
+	}
+
+	own, err := machineFiles("hardware")
+	maps.Copy(c.Files, own)
+	delete(c.Files, "etc/dpkg/dpkg.cfg.d/10-virtual-hardware")
+	delete(c.Files, "etc/tiny-initramfs/tiny-initramfs.conf")
+	c.Packages = append([]string{"grub-efi-amd64-signed", "initramfs-tools", "mdadm", "shim-signed", "zstd"}, clientPackages...)
+
+	return c, err
+}
+
 // machine builds a bootable disk from the node's root file system, without the agent.
 func (b *builder) machine(ctx context.Context, node entry) (entry, error) {
-	files, err1 := machineFiles("disk")
-	install, err2 := embedded.ReadFile("machine/disk/install.sh")
-	assemble, err3 := embedded.ReadFile("machine/disk/assemble.sh")
-	if err := errors.Join(err1, err2, err3); err != nil {
+	content, err := contentOfDisk(b.options.Hardware)
+	if err != nil {
 		return entry{}, err
 	}
+
+	stage := "machine"
+	if b.options.Hardware {
+		stage = "hardware"
+	}
 	if b.options.Refresh { // there may be a new kernel even if the base has not changed
-		if err := b.cache.drop(b.stageName("machine")); err != nil {
+		if err := b.cache.drop(b.stageName(stage)); err != nil {
 			return entry{}, err
 		}
 	}
-	inputs := []any{machineStage, node.ID, files, install, assemble}
-	return b.stage("machine", "disk with kernel and boot loader", inputs, func(dir string, step *step) error {
+
+	return b.stage(stage, "disk with kernel and boot loader", []any{machineStage, node.ID, content}, func(dir string, step *step) error {
 		sources, err := b.sources(ctx)
 		if err != nil {
 			return err
 		}
 		work := filepath.Join(dir, "work")
-		err = writeFiles(work, map[string]string{
-			"sources.list": strings.Join(sources, "\n") + "\n", "install.sh": string(install), "assemble.sh": string(assemble),
-		})
-		if err != nil {
+		content.Scripts["sources.list"] = strings.Join(sources, "\n") + "\n"
+		if err := writeFiles(work, content.Scripts); err != nil {
 			return err
 		}
 		if err := (command{name: "cp", args: []string{"-a", "--reflink=auto", node.path("rootfs"), work}}).run(ctx); err != nil {
 			return err
 		}
-		if err := writeFiles(filepath.Join(work, "rootfs"), files); err != nil {
+		if err := writeFiles(filepath.Join(work, "rootfs"), content.Files); err != nil {
 			return err
 		}
 		progress := &bootstrapProgress{step: step, phase: "installing packages"}
 		step.phase(progress.phase)
-		if err := (command{name: "unshare", args: []string{"--mount", "sh", "install.sh"}, dir: work, line: progress.line}).run(ctx); err != nil {
+		install := append([]string{"--mount", "sh", "install.sh"}, content.Packages...)
+		if err := (command{name: "unshare", args: install, dir: work, line: progress.line}).run(ctx); err != nil {
 			return err
 		}
 		step.phase("writing the disk")

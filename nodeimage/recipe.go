@@ -42,6 +42,8 @@ type recipe struct {
 type baseRecipe struct {
 	Suite    string   `json:"suite"`
 	Packages []string `json:"packages"`
+	// Clients adds clientPackages, which otherwise only disks have. The format deb leaves them to its template.
+	Clients bool `json:"clients,omitempty"`
 }
 
 type component struct {

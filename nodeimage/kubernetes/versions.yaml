@@ -27,6 +27,7 @@ base:
     - systemd-sysv
     - udev
     - util-linux
+  clients: true # for NFS, iSCSI and AppArmor, which pods use on an operator's own machine
 
 # systemd units that every node starts at boot. Debian also enables those in
 # `disabled`, but the agent starts them when the node needs them.

@@ -266,6 +266,7 @@ func TestOwnVM(t *testing.T) {
 		y.kube(t, "demo", "delete", "pod/probe", "--now")
 	}
 	serves()
+	y.useClients(t)
 
 	t.Log("the machine is returned, and used again with another image")
 	y.run(t, 20*time.Minute, "cluster", "pool", "resize", "demo", "metal", "0")

@@ -73,6 +73,7 @@ programs and container images that their projects have released.`,
 	f.StringArrayVar(&options.Packages, "package", nil, "add a Debian `PACKAGE`: NAME or NAME=VERSION (repeatable)")
 	f.StringSliceVar(&options.Formats, "format", nil, "`FORMATS` to build: any of lxd, qcow2 and ova, or deb (default lxd)")
 	kit.Must(c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(nodeimage.Formats, cobra.ShellCompDirectiveNoFileComp)))
+	f.BoolVar(&options.Hardware, "hardware", false, "make the disk boot on physical machines, also with Secure Boot or RAID")
 	f.StringVarP(&options.Output, "file", "f", "", "`FILE` to write (default: named after kind and version)")
 	f.StringVar(&options.Mirror, "mirror", "", "`URL` of a Debian mirror (default: the apt sources of this machine)")
 	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` for intermediate results")

@@ -8,13 +8,13 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// bootObstacle returns why Ironic would deploy Pleiad's own image to a machine that then does not boot, or nil.
-// That is no defect, because an operator's template may boot there.
+// bootObstacle returns why Ironic would deploy the default node image to a machine that then does not boot, or nil.
+// That is no defect, because an image for hardware, or an operator's template, may boot there.
 func (m machine) bootObstacle() *model.Finding {
 	obstacle := func(what, action string) *model.Finding {
 		return &model.Finding{
-			Message: fmt.Sprintf("machine %s has %s, with which Pleiad's own node image does not boot", m.title(), what),
-			Action:  fmt.Sprintf(action, m.UUID) + ", or use a template of your own; " + seeGuide,
+			Message: fmt.Sprintf("machine %s has %s, with which the default node image does not boot", m.title(), what),
+			Action:  "build the image with --hardware and boot with UEFI, or " + fmt.Sprintf(action, m.UUID) + "; " + seeGuide,
 		}
 	}
 

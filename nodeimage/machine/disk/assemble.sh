@@ -20,7 +20,16 @@ grub() {
 	chroot rootfs grub-mkimage --config /boot/grub.cfg --prefix /boot --format "$@" part_gpt ext2 search_fs_uuid linux boot
 }
 grub i386-pc biosdisk >core.img
-grub x86_64-efi efi_gop >BOOTX64.EFI
+
+# Secure Boot needs Debian's signed shim and GRUB, which reads its configuration from a file. That GRUB also reads software RAID.
+mkdir -p EFI/BOOT
+if [ -e rootfs/usr/lib/shim/shimx64.efi.signed ]; then
+	cp rootfs/usr/lib/shim/shimx64.efi.signed EFI/BOOT/BOOTX64.EFI
+	cp rootfs/usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed EFI/BOOT/grubx64.efi
+	install -D rootfs/boot/grub.cfg EFI/debian/grub.cfg
+else
+	grub x86_64-efi efi_gop >EFI/BOOT/BOOTX64.EFI
+fi
 
 truncate --size "${size}M" disk.raw
 sfdisk --quiet --no-tell-kernel disk.raw <<END
@@ -41,8 +50,7 @@ printf '\000\010' | put 92
 printf '\001\010' | put $((2048 * 512 + 500))
 
 mkfs.fat -C -F 32 -s 1 -n EFI efi.img $(((offset - 2) * 1024))
-mmd -i efi.img ::EFI ::EFI/BOOT
-mcopy -i efi.img BOOTX64.EFI ::EFI/BOOT
+mcopy -s -i efi.img EFI ::
 put $((2 << 20)) <efi.img
 
 mke2fs -q -F -t ext4 -b 4096 -m 1 -U "$uuid" -L root -d rootfs -E "offset=$((offset << 20))" disk.raw "$((size - offset - 1))M"

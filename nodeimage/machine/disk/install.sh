@@ -1,5 +1,6 @@
 #!/bin/sh
 # Adds what a VM needs to the node's root file system in ./rootfs, from ./sources.list.
+# Usage: install.sh PACKAGE...
 # The builder runs this script in a mount namespace of its own.
 set -eu
 root=$PWD/rootfs
@@ -24,8 +25,7 @@ fetch update --error-on=any
 repart=systemd-repart
 [ ! -e "$root/usr/bin/systemd-repart" ] || repart=systemd
 fetch install --download-only --no-install-recommends \
-	apparmor grub-efi-amd64-bin grub-pc-bin linux-image-amd64 nfs-common open-iscsi open-vm-tools perl-base "$repart" \
-	systemd-timesyncd tiny-initramfs
+	grub-efi-amd64-bin grub-pc-bin linux-image-amd64 open-vm-tools perl-base "$repart" systemd-timesyncd "$@"
 
 printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" # start no services
 chmod +x "$root/usr/sbin/policy-rc.d"
@@ -39,12 +39,8 @@ rm -r "$unit/systemd-udev-trigger.service.d"
 rm -f "$unit"/*.d/10-no-credentials.conf
 chroot "$root" systemctl --quiet unmask systemd-modules-load.service systemd-timesyncd.service
 chroot "$root" systemctl --quiet enable systemd-timesyncd.service pleiad-fork.service pleiad-network.service
-# No account has a password, and container runtimes load their AppArmor profiles themselves.
-chroot "$root" systemctl --quiet mask serial-getty@.service apparmor.service
+# No account has a password.
+chroot "$root" systemctl --quiet mask serial-getty@.service
 
-# The clients of NFS and iSCSI start with the first volume that needs them, so a node opens no port for them.
-chroot "$root" systemctl --quiet disable rpcbind.service rpcbind.socket nfs-client.target open-iscsi.service iscsid.service
-chroot "$root" systemctl --quiet mask nfs-blkmap.service
+sh clients.sh "$root"
 chroot "$root" systemctl --quiet enable iscsid.socket
-# Targets tell nodes apart by this name. Debian replaces the line when iscsid first starts.
-echo GenerateName=yes >"$root/etc/iscsi/initiatorname.iscsi"

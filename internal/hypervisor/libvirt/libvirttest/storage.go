@@ -6,10 +6,11 @@ import "testing"
 // /share is the host's directory /var/share, and the only iSCSI disk is its file /var/lun.
 func (h *Host) ServeStorage(t testing.TB, address string) {
 	t.Helper()
-	h.Shell(t, storageServers, address)
+	h.Shell(t, StorageServers, address)
 }
 
-const storageServers = `mkdir -p /var/share /var/lib/nfs/ganesha /run/ganesha
+// StorageServers is the script of ServeStorage. It takes the address, and changes /var and /run.
+const StorageServers = `mkdir -p /var/share /var/lib/nfs/ganesha /run/ganesha
 cat >/run/ganesha.conf <<END
 NFS_CORE_PARAM { Bind_addr = $1; Protocols = 4; Enable_RQUOTA = false; Enable_NLM = false; Enable_UDP = false; }
 NFSV4 { Graceless = true; Only_Numeric_Owners = true; }
