@@ -126,6 +126,11 @@ kind-images: build ## build dist/NAME.tar for each folder in KINDS
 # $(call kind_images,FOLDERS) builds their images in a recipe.
 kind_images = $(MAKE) --no-print-directory --old-file=build kind-images KINDS='$(1)'
 
+.PHONY: postgresql-machine-image
+postgresql-machine-image: build ## build the PostgreSQL node image for LXD and KVM: dist/kvm/postgresql.tar
+	@hack/install disk
+	$(call kind_images,kinds/postgresql) KIND_IMAGES=dist/kvm IMAGE_FLAGS='--format lxd,qcow2'
+
 .PHONY: images
 images: build ## build the node images that test needs
 	@hack/install image

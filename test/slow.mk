@@ -74,7 +74,7 @@ e2e: image swarm-image $(if $(findstring VSphere,$(or $(RUN),VSphere)),machine-i
 	$(E2E)
 
 kvm-short test-devices test-ec2 test-ironic test-kvm test-openstack: export PLEIAD = $(CURDIR)/bin/pleiad
-kvm-short test-ec2 test-ironic test-kvm test-openstack: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
+kvm-short test-ec2 test-kvm: export PLEIAD_MACHINE_IMAGE = $(CURDIR)/$(MACHINE_IMAGE)
 
 .PHONY: kvm-short
 kvm-short: machine-image ## boot the node image on libvirt until its agent registers
@@ -86,22 +86,29 @@ test-devices: build ## pass emulated PCI devices through libvirt, on a host that
 	@hack/install run test kvm
 	$(TEST) -count=1 -timeout 1h -v -run TestDevices ./test/kvm
 
+test-ec2 test-ironic test-kvm: export PLEIAD_SWARM_IMAGE = $(CURDIR)/$(SWARM_MACHINE_IMAGE)
+test-ec2 test-openstack: export PLEIAD_POSTGRESQL_IMAGE = $(CURDIR)/dist/kvm/postgresql.tar
+
 .PHONY: test-ec2
-test-ec2 test-kvm: export PLEIAD_SWARM_IMAGE = $(CURDIR)/$(SWARM_MACHINE_IMAGE)
-test-ec2: machine-image swarm-machine-image ## test the driver against moto, an imitation of EC2, with real nodes behind it
-	@hack/install run lxd test kvm ec2
+test-ec2: $(if $(findstring Clusters,$(or $(RUN),Clusters)),machine-image swarm-machine-image)
+test-ec2: postgresql-machine-image ## test the driver against moto, an imitation of EC2, with real nodes behind it
+	@hack/install run lxd test kvm ec2 psql
 	$(TEST) -count=1 -timeout 1h -v ./test/ec2
 
 .PHONY: test-ironic
-test-ironic: machine-image ## test the driver against a real Ironic, and deploy a node to an emulated machine
-	@hack/install run test kvm ironic
+test-ironic: export PLEIAD_IRONIC_AGENT = $(CURDIR)/dist/ironic-agent
+test-ironic: export PLEIAD_HARDWARE_IMAGE = $(CURDIR)/dist/hardware/swarm.tar
+test-ironic: swarm-machine-image ## test the driver against a real Ironic, and deploy nodes to an emulated machine
+	@hack/install run test kvm ironic fresh
+	$(if $(findstring Hardware,$(or $(RUN),Hardware)),$(call kind_images,kinds/swarm) KIND_IMAGES=dist/hardware IMAGE_FLAGS='--format qcow2 --hardware')
+	test/ironic/agent-system.sh $$PLEIAD_IRONIC_AGENT
 	$(TEST) -count=1 -timeout 2h -v ./test/ironic
 
 # The test takes files from these packages. Installing them would set up the system's own services.
 .PHONY: test-openstack
 test-openstack: export PLEIAD_OPENSTACK_PACKAGES = $(CURDIR)/dist/openstack
-test-openstack: machine-image ## test the driver against real services of OpenStack, and boot a node from its config drive
-	@hack/install run test kvm openstack
+test-openstack: postgresql-machine-image ## test the driver against real services of OpenStack, with a database in an emulated machine
+	@hack/install run test kvm openstack psql
 	rm -rf dist/openstack && mkdir dist/openstack && cd dist/openstack && apt-get -qq download cinder-common glance-common neutron-common nova-common
 	$(TEST) -count=1 -timeout 1h -v ./test/openstack
 
@@ -263,7 +270,7 @@ test-template: image ## test a cluster from a Debian system with the node packag
 .PHONY: test-machines
 test-machines: export PLEIAD_IMAGE_CACHE = $(CACHE)
 test-machines: core-image swarm-image ## run clusters on plain Debian containers and a VM that have the package pleiad-machine
-	@hack/install run lxd test release kvm
+	@hack/install run lxd test release kvm storage-servers
 	$(call kind_images,kinds/postgresql)
 	rm -rf bin/machines/$(PART)
 	DIST=bin/machines/$(PART) PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release

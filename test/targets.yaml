@@ -532,16 +532,16 @@ targets:
     maySkip: ^Test(Boot|Fork)
 
   - target: test-machines
-    shows: Kubernetes, PostgreSQL and Swarm on plain Debian containers with `pleiad-machine`, and a worker in an emulated VM
+    shows: Kubernetes, PostgreSQL and Swarm on plain Debian containers with `pleiad-machine`, and a worker with NFS, iSCSI and AppArmor in an emulated VM
     protects: platforms
     days: 30
-    paths: internal/{node/machined,hypervisor/machine}/ test/e2e/own{machines,system}_
+    paths: internal/{node/machined,hypervisor/machine}/ test/e2e/own{machines,system,clients}_
     check: cmd/pleiad-machine/ deploy/machine internal/node/machined/{boot/,systemd}
     parts:
       - {name: clusters, minutes: 15, with: {RUN: TestOwnMachines}}
       - {name: system, minutes: 12, with: {RUN: TestOwnSystemIsLeftAlone}}
       - {name: upgrade, minutes: 8, paths: internal/kind/firewall/, with: {RUN: TestOwnMachineOfV060}}
-      - {name: vm, minutes: 15, with: {RUN: TestOwnVM}}
+      - {name: vm, minutes: 15, paths: nodeimage/kubernetes/files, with: {RUN: TestOwnVM}}
 
   - target: test-host
     shows: on an emulated Debian 13 with AppArmor and control groups v2, Incus and LXD run the package's clusters and the devbox, also after a reboot
@@ -600,27 +600,30 @@ targets:
     check: internal/hypervisor/libvirt/{cards.go,passthrough,libvirttest/emulated} internal/testutil/borrowed/ test/kvm/devices_
 
   - target: test-openstack
-    shows: the driver against OpenStack Zed with fake servers, and the boot of one emulated node
+    shows: the driver against OpenStack Zed with fake servers; a trial node and PostgreSQL in an emulated one, with encrypted volumes
     protects: platforms
     days: 60
-    minutes: 20
     paths: +drivers
     check: test/{lab,openstack}/ internal/hypervisor/{cloudkit,openstack}/
     maySkip: /conformance/
+    parts:
+      - {name: driver, minutes: 8, with: {SKIP: TestOpenStack/cluster}}
+      - {name: emulated, minutes: 12, paths: internal/kind/diskspace/, with: {RUN: TestOpenStack/cluster}}
 
   - target: test-ec2
-    shows: the driver against moto 5.1, Kubernetes and Swarm in containers behind it, and the boot of one emulated node
+    shows: the driver against moto 5.1, Kubernetes and Swarm in containers behind it, and a trial node and PostgreSQL in an emulated machine
     protects: platforms
     days: 60
     paths: +drivers
     check: test/{ec2,lab,lxdimage}/ internal/{hypervisor/ec2/,node/ec2,control/cluster/endpoints/}
     maySkip: /conformance/
     parts:
-      - {name: driver, minutes: 15, with: {RUN: TestDriver|TestNodeBoots}}
+      - {name: driver, minutes: 3, with: {RUN: TestDriver}}
+      - {name: emulated, minutes: 10, paths: internal/kind/diskspace/, with: {RUN: TestEmulatedNodes}}
       - {name: clusters, minutes: 18, with: {RUN: TestClusters|TestSwarm}}
 
   - target: test-ironic
-    shows: the driver against Ironic 21.4 with fake hardware, and the deployment of one emulated machine
+    shows: the driver against Ironic 21.4 with fake hardware; an emulated machine gets a swarm with `direct` and UEFI, also with Secure Boot and software RAID, and a trial node with `ansible` and BIOS
     protects: platforms
     days: 60
     paths: +drivers
@@ -628,7 +631,9 @@ targets:
     maySkip: /conformance/
     parts:
       - {name: driver, minutes: 10, with: {RUN: TestDriver}}
-      - {name: deployment, minutes: 20, with: {SKIP: TestDriver}}
+      - {name: direct, minutes: 15, with: {RUN: TestDirect}}
+      - {name: hardware, minutes: 20, paths: nodeimage/machine, with: {RUN: TestHardware}}
+      - {name: ansible, minutes: 20, with: {RUN: TestAnsible}}
 
   - target: test-providers
     shows: the manual's recipes for sign-in, against Samba 4.17 and Dex

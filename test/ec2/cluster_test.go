@@ -76,13 +76,6 @@ func (c *cloud) failOver(t *testing.T, interrupt, repair string) {
 	}
 }
 
-func (c *cloud) deleteCluster(t *testing.T) {
-	t.Helper()
-	if orphans := c.Shell(t, "pleiad -n cluster delete demo >&2; pleiad -n orphan list"); orphans != "" {
-		t.Errorf("got the orphans %s, want none", orphans)
-	}
-}
-
 // TestClusters runs real Kubernetes in containers that stand in for instances.
 func TestClusters(t *testing.T) {
 	c, image := startCloud(t), os.Getenv("PLEIAD_MACHINE_IMAGE")
@@ -93,7 +86,7 @@ func TestClusters(t *testing.T) {
 		echo exec ./kubectl --kubeconfig kubeconfig get nodes >list-nodes.sh`
 
 	t.Run("zones", func(t *testing.T) {
-		defer c.deleteCluster(t)
+		defer c.DeleteCluster(t)
 		c.Shell(t, create, "--subnet-id", "zones", "--control-plane", "3", "-c", "1", "--add-on", "none")
 		c.awaitReady(t, 4)
 		if _, hosts := c.receiver(t); !slices.Equal(hosts, []string{"a", "b", "c"}) {
@@ -104,7 +97,7 @@ func TestClusters(t *testing.T) {
 		c.failOver(t, "lxc stop --force $1", "lxc start $1")
 	})
 	t.Run("one-zone", func(t *testing.T) {
-		defer c.deleteCluster(t)
+		defer c.DeleteCluster(t)
 		c.Shell(t, create, "--subnet-id", "zonal", "--control-plane", "3", "-c", "0")
 		c.awaitReady(t, 3)
 		c.failOver(t, "lxc exec $1 -- pkill -STOP kube-apiserver", "lxc exec $1 -- pkill -CONT kube-apiserver")
@@ -113,7 +106,7 @@ func TestClusters(t *testing.T) {
 		})
 	})
 	t.Run("pool-under-lxd", func(t *testing.T) {
-		defer c.deleteCluster(t)
+		defer c.DeleteCluster(t)
 		c.Shell(t, `pleiad -n host create --name basement --driver lxd --address unix:$1 --metadata networks=$2
 			pleiad -n subnet create --name basement --portgroups $2 --cidr 100.98.0.0/24 --gateway 100.98.0.1 --dns $3 --unfiltered`, socket, datacenter, gateway)
 		c.Shell(t, create+"; pleiad -n cluster pool create demo cloud --subnet zones --count 2", "--subnet-id", "basement", "-c", "0", "--add-on", "none")
@@ -137,29 +130,5 @@ func TestSwarm(t *testing.T) {
 	// The node still reaches the server, but not the other managers.
 	c.failOver(t, "lxc exec $1 -- nft 'add table ip cut; add chain ip cut in { type filter hook input priority 0; tcp sport 2377 drop; tcp dport 2377 drop; }'",
 		"lxc exec $1 -- nft delete table ip cut")
-	c.deleteCluster(t)
-}
-
-// TestNodeBoots starts an emulated machine from the blocks that the driver has uploaded.
-func TestNodeBoots(t *testing.T) {
-	c := startCloud(t)
-	lab.CreateBridge(t, bridge, datacenter, gateway+"/15")
-	c.Values["BRIDGE"], c.Values["TAP"] = bridge, datacenter
-	c.Render(t, "machine.sh")
-	t.Cleanup(func() {
-		if c.Shell(t, "for file in qemu.pid dnsmasq.pid; do [ ! -s $file ] || kill $(cat $file); done"); t.Failed() {
-			t.Logf("end of the machine's console:\n%s", c.Shell(t, "tail -c 3000 console || true"))
-		}
-	})
-	launched := make(chan guest, 1)
-	c.serveMetadata(t, &guests{boot: func(g guest) error { launched <- g; return nil }, order: func(string, guest) error { return nil }})
-	c.register(t, os.Getenv("PLEIAD_MACHINE_IMAGE"), "a")
-	c.Shell(t, "pleiad -n cluster create -n demo -k KUBERNETES --add-on none -c 0 -v node --subnet-id zones --no-wait")
-	lab.Await(t, "the instance", 10*time.Minute, func() bool { return len(launched) > 0 })
-	g := <-launched
-	c.Shell(t, `sh machine.sh "$@"`, *c.snapshots(t, "image")[0].SnapshotId, g.mac, g.address)
-	c.AwaitAgent(t, "demo-master-0", g.address+"/19")
-	inside := c.Shell(t, `pleiad -n node shell demo-master-0 -- sh -c 'findmnt /; lsblk --nodeps --output NAME,SERIAL; modprobe ena && lsmod' </dev/null`)
-	lab.Mentions(t, inside, "/dev/nvme", "vol0data", "\nena ")
-	c.deleteCluster(t)
+	c.DeleteCluster(t)
 }

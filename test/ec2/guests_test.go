@@ -35,6 +35,8 @@ type guests struct {
 	boot func(guest) error
 	// order carries out a request about an instance that has booted.
 	order func(action string, g guest) error
+	// volume, if it is set, carries out the creation, attachment or detachment of a volume.
+	volume func(r request, answer []byte) error
 
 	userData   sync.Map         // by address
 	interfaces map[string]guest // by the ID of the interface, and of its instance
@@ -82,6 +84,10 @@ func (g *guests) follow(r request, answer []byte) {
 		err = g.boot(next)
 	case "ec2:StartInstances", "ec2:StopInstances", "ec2:TerminateInstances":
 		err = g.order(r.form.Get("Action"), g.interfaces[r.form.Get("InstanceId.1")])
+	case "ec2:CreateVolume", "ec2:AttachVolume", "ec2:DetachVolume":
+		if g.volume != nil {
+			err = g.volume(r, answer)
+		}
 	case "ec2:CreateRoute", "ec2:ReplaceRoute":
 		err = g.route("replace", r.form.Get("DestinationCidrBlock"), "via", to.address)
 	case "ec2:AssignPrivateIpAddresses":

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net"
 	"os"
@@ -89,16 +90,26 @@ func (l *Lab) Start(t *testing.T, name string, argv ...string) {
 // Shell runs a script, and returns its output.
 func (l *Lab) Shell(t *testing.T, script string, args ...string) string {
 	t.Helper()
+	out, err := l.Try(script, args...)
+	Check(t, err)
+
+	return out
+}
+
+// Try is Shell for other goroutines than the test's own.
+func (l *Lab) Try(script string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Hour)
 	defer cancel()
+
 	cmd := exec.CommandContext(ctx, "sh", append([]string{"-exc", script, "sh"}, args...)...)
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Env, cmd.Stderr, cmd.WaitDelay = l.Dir, l.environment(), &stderr, time.Minute
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%v\n%s%s", err, out, &stderr)
+		return "", fmt.Errorf("%w\n%s%s", err, out, &stderr)
 	}
-	return strings.TrimSpace(string(out))
+
+	return strings.TrimSpace(string(out)), nil
 }
 
 // StartPleiad starts a server on ip. Scripts are then its administrator, in a project.
@@ -113,15 +124,6 @@ func (l *Lab) StartPleiad(t *testing.T, ip string) {
 		pleiad -n tenant set acme
 		pleiad -n project create web --percent 100
 		pleiad -n project set web`, address)
-}
-
-// AwaitAgent waits until the agent of a node has registered, and shows an address in a shell.
-func (l *Lab) AwaitAgent(t *testing.T, node, address string) {
-	t.Helper()
-	Await(t, "the agent to register", 15*time.Minute, func() bool { return strings.Contains(l.Shell(t, "cat pleiad.log"), "node registered") })
-	Await(t, "the agent to answer", 15*time.Minute, func() bool {
-		return strings.Contains(l.Shell(t, "pleiad -n node shell $1 -- ip -brief address </dev/null || true", node), address)
-	})
 }
 
 // CreateBridge creates a bridge with a tap device for one emulated machine, whose packets stay on it.

@@ -179,7 +179,7 @@ func (s session) create(t *testing.T, service, path, body string, args ...any) (
 	return ids(t, s.request(t, http.MethodPost, service, path, body, args...))[0]
 }
 
-// project has a member of the same name, and the network "nodes".
+// project has a member of the same name, and can use the network "nodes".
 type project struct {
 	session
 	id, userID, network string
@@ -187,7 +187,8 @@ type project struct {
 	subnet string
 }
 
-func (c *cloud) addProject(t *testing.T, name string) project {
+// addProject lets another project share the network, unless the test needs one of its own.
+func (c *cloud) addProject(t *testing.T, name string, ownsNetwork bool) project {
 	t.Helper()
 	p := project{id: c.admin.create(t, "keystone", "/projects", `{"project": {"name": %q}}`, name), subnet: fmt.Sprint("100.64.", 231+c.networks)}
 	c.networks++
@@ -195,9 +196,19 @@ func (c *cloud) addProject(t *testing.T, name string) project {
 	member := ids(t, c.admin.get(t, "keystone", "/roles?name=member"))[0]
 	c.admin.request(t, http.MethodPut, "keystone", "/projects/"+p.id+"/users/"+p.userID+"/roles/"+member, "")
 	p.session = c.signIn(t, name, name)
-	p.network = p.create(t, "neutron", "/networks", `{"network": {"name": "nodes"}}`)
-	p.create(t, "neutron", "/subnets", `{"subnet": {"network_id": %q, "ip_version": 4, "cidr": "%[2]s.0/24", "enable_dhcp": false,
+
+	owner := c.admin
+	if ownsNetwork {
+		owner = p.session
+	}
+	p.network = owner.create(t, "neutron", "/networks", `{"network": {"name": "nodes"}}`)
+	owner.create(t, "neutron", "/subnets", `{"subnet": {"network_id": %q, "ip_version": 4, "cidr": "%[2]s.0/24", "enable_dhcp": false,
 		"allocation_pools": [{"start": "%[2]s.10", "end": "%[2]s.99"}]}}`, p.network, p.subnet)
+	if !ownsNetwork {
+		owner.create(t, "neutron", "/rbac-policies",
+			`{"rbac_policy": {"object_type": "network", "object_id": %q, "action": "access_as_shared", "target_tenant": %q}}`, p.network, p.id)
+	}
+
 	return p
 }
 

@@ -26,12 +26,14 @@ func TestOpenStack(t *testing.T) {
 	for _, each := range []struct {
 		name string
 		test func(*testing.T, project)
+		// floats is set if nodes get floating addresses, which only a network's owner may allow.
+		floats bool
 	}{
-		{"bad-input", testBadInput}, {"quotas", testQuotas}, {"node", testNode}, {"faults", testFaults},
-		{"shared-network", testSharedNetwork}, {"limits", testLimits}, {"outages", testOutages}, {"proxy", testProxy},
-		{"conformance", testConformance}, {"cluster", testCluster},
+		{"bad-input", testBadInput, false}, {"quotas", testQuotas, false}, {"node", testNode, true}, {"faults", testFaults, false},
+		{"shared-network", testSharedNetwork, false}, {"limits", testLimits, true}, {"outages", testOutages, false},
+		{"proxy", testProxy, false}, {"conformance", testConformance, false}, {"cluster", testCluster, true},
 	} {
-		t.Run(each.name, func(t *testing.T) { each.test(t, c.addProject(t, each.name)) })
+		t.Run(each.name, func(t *testing.T) { each.test(t, c.addProject(t, each.name, each.floats)) })
 	}
 }
 

@@ -48,23 +48,40 @@ def neutron() -> None:
 
 
 def emulate() -> None:
-    """Lets the fake driver boot a real machine for a server with the flavor "emulated"."""
+    """Lets the fake driver run a real machine, with its volumes, for a server with the flavor "emulated"."""
     import subprocess
 
     from nova.api.metadata import base
     from nova.virt import configdrive, fake
 
-    pretend = fake.FakeDriver.spawn
+    def sh(*arguments: str) -> None:
+        subprocess.run(["sh", *arguments], check=True)
 
-    def spawn(self, context, instance, image, *args, network_info, **options) -> None:
-        pretend(self, context, instance, image, *args, network_info=network_info, **options)
-        if instance.flavor.name == "emulated" and configdrive.required_by(instance):
-            with configdrive.ConfigDriveBuilder(base.InstanceMetadata(instance, network_info=network_info)) as drive:
-                drive.make_drive("config.iso")
-            buses = [image.properties.hw_disk_bus, image.properties.get("hw_cdrom_bus", "ide")]
-            subprocess.run(["sh", "machine.sh", instance.image_ref, network_info[0]["address"], *buses], check=True)
+    class Driver(fake.FakeDriver):
+        def spawn(self, context, instance, image, *args, network_info, **options) -> None:
+            super().spawn(context, instance, image, *args, network_info=network_info, **options)
+            if instance.flavor.name == "emulated" and configdrive.required_by(instance):
+                with configdrive.ConfigDriveBuilder(base.InstanceMetadata(instance, network_info=network_info)) as drive:
+                    drive.make_drive("config.iso")
+                buses = [image.properties.hw_disk_bus, image.properties.get("hw_cdrom_bus", "ide")]
+                sh("machine.sh", "boot", instance.image_ref, network_info[0]["address"], *buses)
 
-    fake.FakeDriver.spawn = spawn
+        def destroy(self, context, instance, *args, **options) -> None:
+            super().destroy(context, instance, *args, **options)
+            if instance.flavor.name == "emulated":
+                sh("emulator.sh", "stop")
+
+        def attach_volume(self, context, connection, instance, *args, **options) -> None:
+            super().attach_volume(context, connection, instance, *args, **options)
+            if instance.flavor.name == "emulated":
+                sh("machine.sh", "attach", connection["serial"])
+
+        def detach_volume(self, context, connection, instance, *args, **options) -> None:
+            super().detach_volume(context, connection, instance, *args, **options)
+            if instance.flavor.name == "emulated":
+                sh("machine.sh", "detach", connection["serial"])
+
+    fake.EmulatingDriver = Driver  # nova.conf names it
 
 
 def nova() -> None:
