@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs one emulated machine at a time, whose files are in the current directory.
-# Usage: emulator.sh start QEMU-ARGUMENT... | tell MONITOR-COMMAND... | running | stop
+# Usage: emulator.sh start QEMU-ARGUMENT... | tell MONITOR-COMMAND... | running | shutdown | stop
 set -eu
 
 # QEMU removes the file when it ends.
@@ -23,6 +23,12 @@ start() {
 }
 
 tell() { ! running || printf '%s\n' "$@" >monitor.in; }
+
+shutdown() {
+  tell system_powerdown
+  for _ in $(seq 60); do ! running || sleep 1; done
+  stop
+}
 
 stop() {
   ! running || kill "$(cat qemu.pid)"

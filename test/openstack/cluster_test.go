@@ -31,10 +31,10 @@ func testCluster(t *testing.T, p project) {
 
 	text := c.UseDatabase(t, "cloud")
 	c.Shell(t, "sh machine.sh decrypt $1; grep --quiet $2 volume.raw", ids(t, p.get(t, "cinder", "/volumes"))[0], text)
-	lab.Mentions(t, p.get(t, "neutron", "/ports"), p.subnet+".100")
+	lab.Mentions(t, p.get(t, "neutron", "/ports"), p.subnet+".101") // the trial had the first
 	lab.Mentions(t, p.get(t, "nova", "/os-server-groups"), "soft-anti-affinity")
 
 	c.DeleteCluster(t)
-	c.Shell(t, "pleiad -n deleted purge demo")
+	c.Shell(t, "pleiad -n deleted purge demo; ! grep -a 'I/O error' console") // the node must stop before it loses its disk
 	p.isEmpty(t)
 }

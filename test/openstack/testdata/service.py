@@ -66,6 +66,11 @@ def emulate() -> None:
                 buses = [image.properties.hw_disk_bus, image.properties.get("hw_cdrom_bus", "ide")]
                 sh("machine.sh", "boot", instance.image_ref, network_info[0]["address"], *buses)
 
+        def power_off(self, instance, *args, **options) -> None:
+            super().power_off(instance, *args, **options)
+            if instance.flavor.name == "emulated":
+                sh("emulator.sh", "shutdown")
+
         def destroy(self, context, instance, *args, **options) -> None:
             super().destroy(context, instance, *args, **options)
             if instance.flavor.name == "emulated":
