@@ -12,6 +12,7 @@ import "embed"
 //go:embed internal/input/folderfile/*.go internal/input/*.go internal/input/userfile/*.go internal/input/yamlfile/*.go
 //go:embed internal/base/atomicfile/*.go internal/base/mask/*.go internal/model/*.go internal/rules/plan/*.go
 //go:embed internal/node/*.go internal/node/bootstrap/*.go internal/node/call/*.go internal/node/wire/*.go
+//go:embed internal/node/endpoint/*.go
 //go:embed internal/base/retry/*.go internal/base/retry/failover/*.go
 //go:embed cmd/pleiad-csi/*.go internal/node/csi/*.go
 var NodeSource embed.FS

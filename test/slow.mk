@@ -272,9 +272,19 @@ test-machines: export PLEIAD_IMAGE_CACHE = $(CACHE)
 test-machines: core-image swarm-image ## run clusters on plain Debian containers and a VM that have the package pleiad-machine
 	@hack/install run lxd test release kvm storage-servers
 	$(call kind_images,kinds/postgresql)
-	rm -rf bin/machines/$(PART)
-	DIST=bin/machines/$(PART) PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release
-	PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/$(PART)/pleiad-machine_*.deb) $(E2E) -run '$(or $(RUN),TestOwnMachine|TestOwnSystem|TestOwnVM)'
+	$(WITH_MACHINE_PACKAGE) $(E2E) -run '$(or $(RUN),TestOwnMachine|TestOwnSystem|TestOwnVM)'
+
+WITH_MACHINE_PACKAGE = rm -rf bin/machines/$(PART) && \
+  DIST=bin/machines/$(PART) PROGRAM=bin/pleiad FORMATS=deb PLATFORMS=linux/$$(go env GOARCH) hack/release && \
+  PLEIAD_MACHINE_PACKAGE=$$(echo $(CURDIR)/bin/machines/$(PART)/pleiad-machine_*.deb)
+
+ROUTED_INGRESS := $(findstring Ingress,$(or $(RUN),Ingress))
+.PHONY: test-routed
+test-routed: E2E_IMAGE = $(if $(ROUTED_INGRESS),$(IMAGE),$(CORE_IMAGE))
+test-routed: $(if $(ROUTED_INGRESS),image,core-image) ## run clusters behind a load balancer, on machines that have only a /32
+	@hack/install run lxd test release haproxy psql
+	$(call kind_images,kinds/postgresql)
+	$(WITH_MACHINE_PACKAGE) $(E2E) -run '$(or $(RUN),TestRouted)'
 
 .PHONY: test-kind-image
 test-kind-image: ## build an image from a folder with a signed repository, and look into it

@@ -543,6 +543,16 @@ targets:
       - {name: upgrade, minutes: 8, paths: internal/kind/firewall/, with: {RUN: TestOwnMachineOfV060}}
       - {name: vm, minutes: 15, paths: nodeimage/kubernetes/files, with: {RUN: TestOwnVM}}
 
+  - target: test-routed
+    shows: on machines with a /32 behind a router, three voters behind HAProxy outlast the replacement of all and the loss of one; ingress at a worker's address
+    protects: platforms
+    days: 30
+    paths: internal/node/endpoint/ internal/kind/{floating/,lifecycle/endpoint} test/e2e/routed_
+    parts:
+      - {name: postgresql, minutes: 15, paths: kinds/postgresql/, with: {RUN: TestRoutedPostgreSQL}}
+      - {name: kubernetes, minutes: 15, with: {RUN: TestRoutedKubernetes}}
+      - {name: ingress, minutes: 8, paths: nodeimage/kubernetes/addons/ingress/, with: {RUN: TestRoutedIngress}}
+
   - target: test-host
     shows: on an emulated Debian 13 with AppArmor and control groups v2, Incus and LXD run the package's clusters and the devbox, also after a reboot
     protects: platforms

@@ -17,6 +17,8 @@ type AddOn struct {
 	// Whether it gets a token that identifies it and its cluster to Pleiad.
 	Token        bool               `json:"token,omitempty"`
 	Certificates []AddOnCertificate `json:"certificates,omitempty"`
+	// Whether it also works in a cluster that has no floating addresses.
+	WithoutAddresses bool `json:"withoutAddresses,omitempty"`
 	// Whether the kubelets need server certificates from the cluster's CA.
 	KubeletCertificates bool `json:"kubeletCertificates,omitempty"`
 }

@@ -73,6 +73,8 @@ type Cluster struct {
 	UpgradeWindow string `json:"upgradeWindow,omitempty"`
 	// List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none.
 	AllowedSources string `json:"allowedSources,omitempty"`
+	// Your own DNS name or load balancer, in place of a floating address. Only a new cluster can switch to one.
+	EndpointHost string `json:"endpointHost,omitempty"`
 	// Refuse to delete the cluster.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`
 	// Values of the settings of the cluster's type.
@@ -94,6 +96,8 @@ type Cluster struct {
 	Endpoint    string      `json:"endpoint,omitempty"`
 	ErrorReason string      `json:"errorReason,omitempty"`
 	Conditions  []Condition `json:"conditions,omitempty"`
+	// Nodes to which the cluster's endpointHost may lead.
+	EndpointTargets []EndpointTarget `json:"endpointTargets,omitempty"`
 	// Names of the first 100 nodes that are not Ready.
 	NotReadyNodes []string `json:"notReadyNodes,omitempty"`
 	// Reserved is the part of the project's quota that the cluster uses. It is returned

@@ -48,7 +48,8 @@ type MachineInventory struct {
 
 // MachineInterface is a network interface with an IPv4 address.
 type MachineInterface struct {
-	Name    string `json:"name"`
+	Name string `json:"name"`
+	// Empty for a tunnel, such as WireGuard.
 	MAC     string `json:"mac"`
 	Address string `json:"address"`
 	Gateway string `json:"gateway,omitempty"`

@@ -11,6 +11,7 @@
 package kind
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -84,6 +85,15 @@ type Access struct {
 // EndpointAddress names the floating address of a cluster's API. It moves between nodes.
 // Users may choose it.
 const EndpointAddress = "endpoint"
+
+// FloatingAddresses is Kind.Addresses for a kind that has only its endpoint.
+func FloatingAddresses(c *model.Cluster) []string {
+	if c.EndpointHost != "" {
+		return nil
+	}
+
+	return []string{EndpointAddress}
+}
 
 // NodeSpec describes a node that the cluster needs.
 type NodeSpec struct {
@@ -200,6 +210,11 @@ func (n Node) Address() netip.Addr {
 	return netip.Addr{}
 }
 
+// Host returns the name or the address at which users reach the cluster.
+func (v View) Host() string {
+	return cmp.Or(v.Cluster.EndpointHost, v.Addresses[EndpointAddress].String())
+}
+
 // Outbound returns the outbound access of the nodes with its passwords.
 func (v View) Outbound() model.Outbound {
 	return model.Outbound{Egress: v.Egress, Accounts: v.Accounts}
@@ -244,6 +259,8 @@ type Decision struct {
 	Publish map[string]string
 	// Endpoint is the URL of the cluster's API, once it is known.
 	Endpoint string
+	// Targets are the nodes behind the user's own endpoint.
+	Targets []model.EndpointTarget
 	// Progress reports on each operation in Steps, by name.
 	Progress map[string]Progress
 	// AddOns reports on the cluster's add-ons, by name.

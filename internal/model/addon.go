@@ -13,6 +13,8 @@ type AddOn struct {
 	Token        bool               `json:"token,omitempty" doc:"Whether it gets a token that identifies it and its cluster to Pleiad."`
 	Certificates []AddOnCertificate `json:"certificates,omitempty"`
 
+	WithoutAddresses bool `json:"withoutAddresses,omitempty" doc:"Whether it also works in a cluster that has no floating addresses."`
+
 	KubeletCertificates bool `json:"kubeletCertificates,omitempty" doc:"Whether the kubelets need server certificates from the cluster's CA."`
 }
 

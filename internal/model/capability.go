@@ -29,7 +29,7 @@ var capabilityWords = map[Capability]struct{ name, instead string }{
 	CapabilityConsoles:          {"consoles", "log in to the VM, or use 'pleiad node logs NODE' for a node"},
 	CapabilityDisks:             {"disks apart from the root disk", "choose the zone or the subnet of other hosts, or keep the data on the root disk"},
 	CapabilityDiskMoves:         {"moving disks between hosts", "attach the disk to a VM on the disk's own host"},
-	CapabilityFloatingAddresses: {"floating addresses", "create the cluster in a subnet of other hosts, and add a pool on these"},
+	CapabilityFloatingAddresses: {"floating addresses", "give the cluster a DNS name or a load balancer of your own with --endpoint-host, or create it in a subnet of other hosts, and add a pool on these"},
 	CapabilityImagesOfVMs:       {"images of VMs", "upload an image with 'pleiad image create FILE'"},
 	CapabilityResize:            {"resizing VMs", "create a VM with the other flavor"},
 	CapabilitySeveralNetworks:   {"several network interfaces", "choose only one subnet"},

@@ -107,6 +107,8 @@ type Cluster struct {
 	Endpoint    string      `json:"endpoint,omitempty"`
 	ErrorReason string      `json:"errorReason,omitempty"`
 	Conditions  []Condition `json:"conditions,omitempty"`
+	// EndpointTargets are observed too.
+	EndpointTargets []EndpointTarget `json:"endpointTargets,omitempty" doc:"Nodes to which the cluster's endpointHost may lead."`
 	// NotReadyNodes is observed too. A node that is not Ready can have a VM that is running.
 	NotReadyNodes []string `json:"notReadyNodes,omitempty" doc:"Names of the first 100 nodes that are not Ready."`
 	// Reserved is the part of the project's quota that the cluster uses. It is returned

@@ -59,7 +59,7 @@ type MachineInventory struct {
 // MachineInterface is a network interface with an IPv4 address.
 type MachineInterface struct {
 	Name    string `json:"name"`
-	MAC     string `json:"mac"`
+	MAC     string `json:"mac" doc:"Empty for a tunnel, such as WireGuard."`
 	Address string `json:"address" example:"192.0.2.7/24"`
 	Gateway string `json:"gateway,omitempty"`
 }
@@ -116,7 +116,7 @@ func unfitForInventory(text string) bool {
 // SharesCard reports whether two inventories have a network card in common. A copy of a machine does not.
 func (m MachineInventory) SharesCard(other MachineInventory) bool {
 	return slices.ContainsFunc(m.Interfaces, func(a MachineInterface) bool {
-		return slices.ContainsFunc(other.Interfaces, func(b MachineInterface) bool { return a.MAC == b.MAC })
+		return slices.ContainsFunc(other.Interfaces, func(b MachineInterface) bool { return a.MAC == b.MAC && a.MAC != "" })
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/node/endpoint"
 	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
@@ -59,6 +60,8 @@ type surveyor struct {
 	onDisk map[string]bool
 }
 
+func (s *surveyor) target() *plan.TargetState { return endpoint.Node{Root: s.root}.State() }
+
 // facts returns what is known about the machine. It omits what it cannot read.
 func (s *surveyor) facts() plan.Facts {
 	f := plan.Facts{
@@ -70,6 +73,7 @@ func (s *surveyor) facts() plan.Facts {
 		CPUs:         runtime.NumCPU(), // respects the CPU set of a container
 		Memory:       memTotal(s.read("/proc/meminfo")),
 		Features:     s.features(),
+		Target:       s.target(),
 	}
 	links, err := s.links()
 	if err != nil {

@@ -180,10 +180,11 @@ func (r *reporter) beat(ctx context.Context, s *surveyor) {
 }
 
 // pause waits for the next heartbeat. Meanwhile, a node to which the controller routes floating addresses
-// keeps reporting whether it has them.
+// keeps reporting whether it has them, and a target of the user's own endpoint whether it serves.
 func (r *reporter) pause(ctx context.Context, s *surveyor, d time.Duration) bool {
 	var addresses <-chan time.Time
-	if slices.ContainsFunc(s.network, func(n model.VMNetwork) bool { return n.Routed && len(n.Floating) > 0 }) {
+	isRouted := slices.ContainsFunc(s.network, func(n model.VMNetwork) bool { return n.Routed && len(n.Floating) > 0 })
+	if isRouted || s.target() != nil {
 		addresses = time.Tick(addressInterval)
 	}
 	for due := time.After(d); ; {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -17,12 +18,14 @@ import (
 	"github.com/pleiad/pleiad/internal/base/retry"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/node/endpoint"
 	"github.com/pleiad/pleiad/internal/node/wire"
 )
 
 const toolUsage = `usage:
   pleiad-agent backup ID
-  pleiad-agent changes put NAME FILE | has NAME | mark TIME POSITION | close [TIME] | await | get NAME`
+  pleiad-agent changes put NAME FILE | has NAME | mark TIME POSITION | close [TIME] | await | get NAME
+  pleiad-agent endpoint serve | left`
 
 const (
 	changesTimeout = 10 * time.Minute
@@ -31,6 +34,7 @@ const (
 )
 
 // Tool is the command with which a kind's scripts use BackupSocket. docs/reference/kind-data.md explains it.
+// It also runs package endpoint.
 type Tool struct {
 	Socket   string
 	Out, Err io.Writer
@@ -53,6 +57,13 @@ func (t Tool) Run(ctx context.Context, args []string) int {
 }
 
 func (t Tool) run(ctx context.Context, args []string) error {
+	switch strings.Join(args, " ") {
+	case "endpoint serve":
+		return endpoint.Node{Log: slog.New(slog.NewTextHandler(t.Out, nil))}.Serve(ctx)
+	case "endpoint left":
+		return endpoint.Node{}.CheckLeft(ctx)
+	}
+
 	if len(args) == 2 && args[0] == "backup" {
 		ctx, cancel := context.WithTimeout(ctx, backupTimeout)
 		defer cancel()

@@ -50,15 +50,23 @@ func (y yard) networkFile(number int) string {
 // startContainer starts a system container with what nested containers need.
 func (y yard) startContainer(t *testing.T, number int) (name string) {
 	t.Helper()
-	name, file := fmt.Sprint("plain-", number), filepath.Join(t.TempDir(), "own.network")
-	check(t, os.WriteFile(file, []byte(y.networkFile(number)), 0o644))
+	name = fmt.Sprint("plain-", number)
+	y.startMachine(t, name, y.networkFile(number), "parent="+y.bridge)
+
+	return name
+}
+
+// startMachine takes the content of the container's network file, and the options of its card.
+func (y yard) startMachine(t *testing.T, name, network string, card ...string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "own.network")
+	check(t, os.WriteFile(file, []byte(network), 0o644))
 	y.lxc(t, 0, "init", "plain", name, "--no-profiles", "--storage", y.pool(t), "--config", "security.nesting=true",
 		"--config", "security.syscalls.deny=keyctl errno 38", "--config", "raw.lxc=lxc.mount.auto = cgroup:rw:force")
-	y.lxc(t, 0, "config", "device", "add", name, "eth0", "nic", "nictype=bridged", "name=eth0", "parent="+y.bridge)
+	y.lxc(t, 0, append([]string{"config", "device", "add", name, "eth0", "nic", "nictype=bridged", "name=eth0"}, card...)...)
 	y.lxc(t, 0, "file", "push", file, name+"/etc/systemd/network/")
 	y.lxc(t, 0, "start", name)
 	y.shell(t, name, "until systemctl is-active --quiet systemd-networkd; do sleep 0.2; done; /lib/systemd/systemd-networkd-wait-online --ipv4")
-	return name
 }
 
 func (y yard) pool(t *testing.T) string {

@@ -59,7 +59,7 @@ var rooms = [][]string{
 	{"internal/hypervisor/lxd/lxdhost"}, // the LXD driver's tests run a real daemon
 	{"internal/hypervisor/ec2", "internal/hypervisor/ironic", "internal/hypervisor/openstack", "internal/hypervisor/machine", "internal/hypervisor/lxd", "internal/hypervisor/libvirt", "internal/hypervisor/vsphere", "internal/hypervisor/sim"},
 	{"internal/hypervisor/conformance"},
-	{"internal/node/bootstrap", "internal/node/call"},
+	{"internal/node/bootstrap", "internal/node/call", "internal/node/endpoint"},
 	{"internal/node/csi", "internal/node", "internal/node/machined"},
 	{"internal/control/simnode"},
 	{"internal/control/base/tasks"},

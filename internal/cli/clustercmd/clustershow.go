@@ -103,7 +103,7 @@ func fact(title, value string) kit.Column[types.Cluster] {
 const maxShownNodes = 12
 
 func (v clusterView) print(out *kit.Printer) error {
-	details := slices.Concat(v.healthFacts(), v.accessFacts(), v.sizeFacts(), v.backupFacts(), v.otherFacts(out.Wide))
+	details := slices.Concat(v.healthFacts(), v.accessFacts(), v.targetFacts(), v.sizeFacts(), v.backupFacts(), v.otherFacts(out.Wide))
 	if err := kit.PrintObject(out, details, *v.Cluster); err != nil || len(v.nodes) == 0 {
 		return err
 	}
@@ -172,6 +172,21 @@ func (v clusterView) accessFacts() []kit.Column[types.Cluster] {
 		facts = append(facts, fact(kit.Capitalized(kit.OneLine(p.Name)), other.String()))
 	}
 	return append(facts, fact("Logins", v.loginsText()))
+}
+
+// targetFacts are there before the endpoint is, so that the user can set it up meanwhile.
+func (v clusterView) targetFacts() []kit.Column[types.Cluster] {
+	if len(v.EndpointTargets) == 0 {
+		return nil
+	}
+
+	var lines []string
+	for _, t := range v.EndpointTargets {
+		lines = append(lines, kit.OneLine(model.EndpointTarget(t).String()))
+	}
+	check := fmt.Sprintf("HTTP on port %d, path %s", model.TargetCheckPort, model.TargetCheckPath)
+
+	return []kit.Column[types.Cluster]{fact("Targets", strings.Join(lines, "\n")), fact("Health check", check)}
 }
 
 func (v clusterView) connectText() string {

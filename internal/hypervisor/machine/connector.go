@@ -70,13 +70,13 @@ func (c *Connector) Connect(ctx context.Context, t hypervisor.Target) (hyperviso
 }
 
 func (c *Connector) open(ctx context.Context, t hypervisor.Target) (*driver, error) {
-	d := &driver{connector: c, host: driverkit.HostOf(t), fingerprint: t.Fingerprint, floating: true}
+	d := &driver{connector: c, host: driverkit.HostOf(t), fingerprint: t.Fingerprint}
 	if text := t.Metadata[settingFloating]; text != "" {
 		value, err := input.Rule{Type: input.TypeBool}.Read(text)
 		if err != nil {
 			return nil, model.Errorf(model.CodeInvalidEntity, "metadata: %s %v", settingFloating, err)
 		}
-		d.floating = value == "true"
+		d.floating = value
 	}
 	l, err := d.line(ctx, 0, reconnectTime)
 	if err != nil {

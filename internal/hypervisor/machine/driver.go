@@ -37,7 +37,8 @@ type driver struct {
 	connector             *Connector
 	host                  driverkit.Host
 	fingerprint, identity string
-	floating              bool
+	// floating is the setting, or "" if the machine's addresses decide.
+	floating string
 }
 
 var _ hypervisor.Addresser = (*driver)(nil)
@@ -120,7 +121,8 @@ func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 		Datastores:  []model.HostDatastore{{Name: link.Datastore, Type: "directory", Capacity: m.Resources.Disk, Free: min(max(s.FreeDisk, 0), m.Resources.Disk)}},
 		Unsupported: slices.Clone(unsupported),
 	}
-	if !d.floating {
+	hasSegment := slices.ContainsFunc(m.Interfaces, func(n model.MachineInterface) bool { return n.MAC != "" && !strings.HasSuffix(n.Address, "/32") })
+	if d.floating == "false" || d.floating == "" && !hasSegment {
 		f.Unsupported = append(f.Unsupported, model.CapabilityFloatingAddresses)
 	}
 	for _, n := range m.Interfaces {

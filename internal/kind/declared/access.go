@@ -71,6 +71,7 @@ func (k *Kind) Environment(v kind.View, user model.ClusterUser, c model.ClusterC
 func userScope(k *Kind, v kind.View, user model.ClusterUser, failure *error) scope {
 	in := newCluster(k, &v).shared(k)
 	in.User, in.Dir, in.failure = userFacts{Name: user.Subject, Role: string(user.Role)}, model.ClientDir, failure
+	in.reachAt(v.Host())
 	return in
 }
 

@@ -2,7 +2,6 @@ package declared
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -146,7 +145,7 @@ func (k *Kind) Nodes(c *model.Cluster) (all []kind.NodeSpec) {
 }
 
 // Addresses returns the floating address of the control plane.
-func (*Kind) Addresses(*model.Cluster) []string { return []string{kind.EndpointAddress} }
+func (*Kind) Addresses(c *model.Cluster) []string { return kind.FloatingAddresses(c) }
 
 // operations are the steps of a cluster's tasks. Their names follow Photon's.
 type operations struct{ initiate, service, control, workers, removal string }
@@ -175,17 +174,17 @@ func (k *Kind) Steps(c *model.Cluster) []string {
 // Removal returns the operation that drains and deletes nodes.
 func (k *Kind) Removal(*model.Cluster) []string { return []string{k.spec.operations().removal} }
 
-func (e endpointSpec) url(a netip.Addr) string { return e.Scheme + "://" + e.at(a) }
+func (e endpointSpec) url(host string) string { return e.Scheme + "://" + e.at(host) }
 
 // readURL returns "" if the kind has no port for reads.
-func (e endpointSpec) readURL(a netip.Addr) string {
+func (e endpointSpec) readURL(host string) string {
 	if e.ReadPort == 0 {
 		return ""
 	}
-	return endpointSpec{Scheme: e.Scheme, Port: e.ReadPort}.url(a)
+	return endpointSpec{Scheme: e.Scheme, Port: e.ReadPort}.url(host)
 }
 
-func (e endpointSpec) at(a netip.Addr) string { return a.String() + ":" + strconv.Itoa(e.Port) }
+func (e endpointSpec) at(host string) string { return host + ":" + strconv.Itoa(e.Port) }
 
 // role returns the role with this name. A node of an unknown role runs nothing.
 func (k *Kind) role(name string) *role {

@@ -44,7 +44,7 @@ func (p *planner) leaderSteps(n *node, in scope) (steps []plan.Step) {
 	}
 	if p.needsReach(n) {
 		steps = append(steps, plan.Step{ID: stepReach, Title: "Wait until the endpoint answers", LogUnits: []string{addressUnit},
-			Probe: &plan.Probe{TCP: p.kind.spec.Endpoint.at(p.endpoint), TimeoutSeconds: defaultTimeout}})
+			Probe: &plan.Probe{TCP: p.kind.spec.Endpoint.at(p.endpoint.String()), TimeoutSeconds: defaultTimeout}})
 	}
 	return steps
 }

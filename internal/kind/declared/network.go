@@ -23,10 +23,19 @@ func (p *planner) protect() {
 	for _, n := range p.All.Where(hasAddress) {
 		r := p.roleOf(n)
 		if _, known := byRole[r]; !known && !slices.Contains(r.Ports, allPorts) {
-			byRole[r] = firewall.Admit(*p.View, r.openPorts())
+			byRole[r] = firewall.Admit(*p.View, append(r.openPorts(), r.checkPort(p.View.Cluster)...))
 		}
 		overlay.ProtectWith(&n.State, byRole[r].And(sources))
 	}
+}
+
+// checkPort returns the port at which the user's own load balancer asks for a node's health, if there is one.
+func (r *role) checkPort(c *model.Cluster) []firewall.Ports {
+	if c.EndpointHost == "" || r.Group != model.GroupControlPlane {
+		return nil
+	}
+
+	return []firewall.Ports{{First: model.TargetCheckPort, Last: model.TargetCheckPort}}
 }
 
 func (r *role) openPorts() (open []firewall.Ports) {

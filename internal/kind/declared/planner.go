@@ -58,7 +58,7 @@ func (p *planner) plan(n *node) {
 	switch {
 	case p.mayLeave(n):
 		if r.Group == model.GroupControlPlane {
-			out.Steps = append(out.Steps, floating.Release())
+			out.Steps = p.Release(n)
 		}
 		out.Steps = append(out.Steps, n.Once(r.leaveStep(in)))
 	case !n.Wanted && !p.founds(n) && !n.ToldTo(stepJoin) && n != p.groupOf(n).Leader: // it was never part of the cluster
@@ -156,8 +156,8 @@ func (p *planner) addressSteps(n *node, r *role, in scope) []plan.Step {
 	case r.Group != model.GroupControlPlane || !n.Up || p.awaitsData():
 		return nil
 	case slices.Contains(p.leaving, n) && p.drained(n): // until then it may be the only one that can take writes
-		return []plan.Step{floating.Release()}
-	case !p.Holders().Admits(&n.State):
+		return p.Release(n)
+	case !p.Holders().Admits(&n.State, p.endpoint):
 		return nil
 	}
 	check := "exec bash -c ': </dev/tcp/" + in.Node.Address + "/" + strconv.Itoa(r.kind.spec.Endpoint.Port) + "'"
@@ -166,7 +166,7 @@ func (p *planner) addressSteps(n *node, r *role, in scope) []plan.Step {
 	}
 	switch quorum := r.kind.spec.Endpoint.Quorum; {
 	case quorum == nil:
-	case floating.IsRouted(*n.Node):
+	case floating.IsRouted(*n.Node, p.endpoint):
 		check = floating.RequireQuorum(check, quorum.code(in))
 	default:
 		check = floating.YieldToQuorum(check, quorum.code(in), in.Node.Address, p.endpoint.String())

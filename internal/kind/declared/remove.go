@@ -58,7 +58,7 @@ func (p *planner) mayLeave(n *node) bool {
 	case n.Departure == lifecycle.Dismissed, n.ToldTo(stepLeave), p.handsOver(n):
 		return true
 	}
-	return slices.Contains(p.leaving, n) && p.drained(n) && p.leaderHasDone(n, lifecycle.Demote.Step(n.Spec.Name))
+	return slices.Contains(p.leaving, n) && p.drained(n) && !n.StillServes && p.leaderHasDone(n, lifecycle.Demote.Step(n.Spec.Name))
 }
 
 // handsOver reports whether the only node of a group must stop now, so that its successor can start.

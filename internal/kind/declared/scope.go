@@ -131,12 +131,12 @@ func (s scope) Logins() ([]loginFacts, error) {
 
 // newScope returns the scope of a cluster, without its nodes.
 func (k *Kind) newScope(v *kind.View, failure *error) scope {
-	c, endpoint := v.Cluster, v.Addresses[kind.EndpointAddress]
+	c := v.Cluster
 	s := scope{kind: k, secrets: v.Keyring(), failure: failure, Cluster: clusterFacts{
-		Name: c.InternalName(), ID: c.ID, Endpoint: endpoint.String(), URL: k.spec.Endpoint.url(endpoint), PodCIDR: c.PodCIDR,
-		Mirrors: egress.DockerMirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain, ReadURL: k.spec.Endpoint.readURL(endpoint),
-		SearchDomains: v.Egress.SearchDomains,
+		Name: c.InternalName(), ID: c.ID, PodCIDR: c.PodCIDR,
+		Mirrors: egress.DockerMirrors(v.Egress), Converged: c.Converged, Force: c.ForceDrain, SearchDomains: v.Egress.SearchDomains,
 	}}
+	s.reachAt(v.Addresses[kind.EndpointAddress].String())
 	if v.Subnet != nil {
 		s.Cluster.Subnet, s.Cluster.DNS = v.Subnet.CIDR, v.Subnet.DNS
 	}
@@ -147,6 +147,12 @@ func (k *Kind) newScope(v *kind.View, failure *error) scope {
 		}
 	}
 	return s
+}
+
+// reachAt sets the name or the address by which the reader of a template reaches the cluster.
+func (s *scope) reachAt(host string) {
+	e := s.kind.spec.Endpoint
+	s.Cluster.Endpoint, s.Cluster.URL, s.Cluster.ReadURL = host, e.url(host), e.readURL(host)
 }
 
 // render returns the result of a template that must not contain secrets.

@@ -75,12 +75,12 @@ func (c *cluster) requests() []kind.Request {
 	for _, n := range nodes {
 		r := c.roleOf(n)
 		for i, spec := range r.Certificates {
-			addresses := []netip.Addr{n.Address()}
+			names, addresses := append([]string{n.Spec.Name, "localhost"}, spec.Names...), []netip.Addr{n.Address()}
 			if r.Group == model.GroupControlPlane || r.kind.spec.Endpoint.ReadPort != 0 {
-				addresses = append(addresses, c.endpoint)
+				names, addresses = withHost(c.View.Cluster.EndpointHost, names, append(addresses, c.endpoint))
 			}
-			all = append(all, kind.Request{Name: certificateName(n, i), Certificate: &kind.CertificateRequest{
-				Issuer: cmp.Or(spec.Issuer, secretCA), CommonName: n.Spec.Name, DNSNames: append([]string{n.Spec.Name, "localhost"}, spec.Names...),
+			all = append(all, kind.Request{Name: certificateName(c.View.Cluster, n, i), Certificate: &kind.CertificateRequest{
+				Issuer: cmp.Or(spec.Issuer, secretCA), CommonName: n.Spec.Name, DNSNames: names,
 				IPs: append(addresses, netip.AddrFrom4([4]byte{127, 0, 0, 1})), Server: true, Client: true, Lasting: spec.Lasting,
 			}})
 		}
@@ -88,10 +88,25 @@ func (c *cluster) requests() []kind.Request {
 	return c.View.Keyring().Requests(all, keyOf)
 }
 
-// certificateName returns the name of one of a node's certificates. It contains the address, so
-// that a node gets a new certificate when its address changes.
-func certificateName(n *node, index int) string {
+// withHost adds the user's own endpoint, if there is one, to the names or the addresses of a certificate.
+func withHost(host string, names []string, addresses []netip.Addr) ([]string, []netip.Addr) {
+	if a, err := netip.ParseAddr(host); err == nil {
+		return names, append(addresses, a)
+	}
+	if host != "" {
+		names = append(names, host)
+	}
+
+	return names, addresses
+}
+
+// certificateName returns the name of one of a node's certificates. It contains the address and the
+// user's own endpoint, so that a node gets a new certificate when either changes.
+func certificateName(cl *model.Cluster, n *node, index int) string {
 	name := n.Spec.Role + "/" + n.Spec.Name + "/" + n.Address().String()
+	if cl.EndpointHost != "" {
+		name += "/" + digest(cl.EndpointHost)[:8]
+	}
 	if index > 0 {
 		name += fmt.Sprint("/", index)
 	}
@@ -100,7 +115,7 @@ func certificateName(n *node, index int) string {
 
 func (c *cluster) certificateFiles(n *node) (files []plan.File) {
 	for i, spec := range c.roleOf(n).Certificates {
-		own, issuers := c.View.Secret(certificateName(n, i)), c.View.Keyring().Bundle(cmp.Or(spec.Issuer, secretCA))
+		own, issuers := c.View.Secret(certificateName(c.View.Cluster, n, i)), c.View.Keyring().Bundle(cmp.Or(spec.Issuer, secretCA))
 		files = append(files,
 			plan.File{Path: spec.Dir + "/" + caFile, Mode: "0644", Owner: spec.Owner, Content: issuers},
 			plan.File{Path: spec.Dir + "/" + certificateFile, Mode: "0644", Owner: spec.Owner, Content: own.Certificate},

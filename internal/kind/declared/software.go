@@ -34,7 +34,7 @@ func (s software) Traits() lifecycle.Traits {
 	k, control := s.kind, s.kind.control()
 	t := lifecycle.Traits{
 		ControlRole: control.Name, Stateless: control.canStartOver(s.view.Cluster.ControlPlane.Count), EverUp: s.everUp(), Restorable: control.Backup != nil,
-		Endpoint: k.spec.Endpoint.url(s.view.Addresses[kind.EndpointAddress]), Removal: k.spec.operations().removal,
+		Endpoint: k.spec.Endpoint.url(s.view.Host()), Port: k.spec.Endpoint.Port, Removal: k.spec.operations().removal,
 		ControlNode: control.Name, Quorum: k.spec.Words.Cluster, Force: k.spec.Words.Force, Server: k.spec.Words.Server,
 		ListsWorkloads: control.Workloads != nil,
 	}

@@ -96,7 +96,7 @@ func (c reporter) noteEndpoint(d *kind.Decision) {
 
 // publishReadEndpoint waits until all nodes have the image that offers it, or no longer does.
 func (c reporter) publishReadEndpoint(d *kind.Decision) {
-	url, mixed := c.kind.spec.Endpoint.readURL(c.endpoint), c.Wanted.Any(func(n *node) bool { return n.Health.Outdated() })
+	url, mixed := c.kind.spec.Endpoint.readURL(c.View.Host()), c.Wanted.Any(func(n *node) bool { return n.Health.Outdated() })
 	if d.Endpoint == "" || mixed || url == c.View.Cluster.ExtendedProperties[model.PropertyReadEndpoint] {
 		return
 	}

@@ -206,6 +206,9 @@ func proxyFiles(v kind.View, local []string) (unit, profile string) {
 	unit, profile = head+"[Service]\n", head
 	proxy := v.Egress.Proxy
 	direct := []string{"localhost", "127.0.0.0/8", "::1"}
+	if v.Cluster.EndpointHost != "" {
+		direct = append(direct, model.InnerEndpoint.String())
+	}
 	for _, own := range append([]string{subnetOf(v), v.Cluster.PodCIDR, v.Cluster.ServiceCIDR}, v.PoolCIDRs...) {
 		if own != "" {
 			direct = append(direct, own)

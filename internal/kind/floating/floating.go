@@ -14,7 +14,8 @@
 //     a node fails, or after its check fails.
 //
 // On a host that routes floating addresses, no node has peers in its configuration. Each has the
-// address while its check passes, and the controller routes the address to one of them.
+// address while its check passes, and the controller routes the address to one of them. The same goes
+// for the inner endpoint of a cluster without a floating address, where each node picks one for itself.
 //
 // The package is pure: it creates steps of plans. It is safe for concurrent use.
 package floating
@@ -105,7 +106,7 @@ func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []net
 	if len(peers) > 0 {
 		track = tracking
 	}
-	if IsRouted(node) {
+	if IsRouted(node, endpoint) {
 		subnet = nil // the address gets /32, because other zones are behind the gateway
 	} else if len(peers) > 0 {
 		names = nil
@@ -132,9 +133,9 @@ func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []net
 	}
 }
 
-// IsRouted reports whether the controller, rather than VRRP, decides if a node receives the API's address.
-func IsRouted(node kind.Node) bool {
-	return len(node.VM.Networks) > 0 && node.VM.Networks[0].Routed
+// IsRouted reports whether something other than VRRP decides if a node receives the API's address.
+func IsRouted(node kind.Node, endpoint netip.Addr) bool {
+	return endpoint == model.InnerEndpoint || len(node.VM.Networks) > 0 && node.VM.Networks[0].Routed
 }
 
 // prefixOf returns the prefix length of the subnet.

@@ -42,7 +42,7 @@ func (g Group) Hold(n *nodestate.State, endpoint netip.Addr, subnet *model.Subne
 	peers := g.Peers(n)
 	listed := slices.DeleteFunc(activePeers(n), func(a netip.Addr) bool { return a == endpoint || a.IsLoopback() })
 	unchanged := slices.Equal(listed, peers)
-	if IsRouted(*n.Node) { // the peers only decide whether the node runs its check
+	if IsRouted(*n.Node, endpoint) { // the peers only decide whether the node runs its check
 		unchanged = bytes.Contains(n.ToldFile(stepConfigure, ConfigFile), []byte(tracking)) == (len(peers) > 0)
 	}
 	if n.Did(StepHold) && unchanged {
@@ -53,8 +53,8 @@ func (g Group) Hold(n *nodestate.State, endpoint netip.Addr, subnet *model.Subne
 
 // Admits reports whether n may run keepalived: it already does, its address is routed, or each
 // working node that runs it has n as a peer.
-func (g Group) Admits(n *nodestate.State) bool {
-	return n.ToldTo(StepHold) || IsRouted(*n.Node) || !slices.ContainsFunc(g, func(m Member) bool {
+func (g Group) Admits(n *nodestate.State, endpoint netip.Addr) bool {
+	return n.ToldTo(StepHold) || IsRouted(*n.Node, endpoint) || !slices.ContainsFunc(g, func(m Member) bool {
 		return m.ToldTo(StepHold) && m.works() && !slices.Contains(activePeers(m.State), n.Address())
 	})
 }

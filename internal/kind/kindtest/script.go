@@ -130,6 +130,10 @@ type Interpreter struct {
 //	egress KEY=VALUE...      replaces the settings for outbound access:
 //	                         trust=NAME,NAME proxy=URL direct=HOST,HOST REGISTRY=URL,URL
 func (in Interpreter) Execute(name string, args []string) ([]string, error) {
+	if out, known := in.executeOnEndpoint(name, args); known {
+		return out, nil
+	}
+
 	w, c := in.World, in.World.View.Cluster
 	switch name {
 	case "decide":

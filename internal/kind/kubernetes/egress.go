@@ -24,7 +24,7 @@ func rollOut(c *lifecycle.Cluster) []model.Condition {
 	var nodes []*nodestate.State
 	var control nodeList
 	for _, n := range c.All {
-		if steps := n.Plan.Steps; len(steps) == 0 || steps[0].ID == floating.StepRelease {
+		if len(n.Plan.Steps) == 0 || n.Planned(floating.StepRelease) {
 			continue
 		}
 		if n.Spec.Role == RoleWorker {

@@ -16,6 +16,9 @@ func apiSettings(c *model.Cluster) kubesettings.Settings {
 	s, _ := kubesettings.Read(kubesettings.Values{ // validated before they were stored
 		kubesettings.APINames: c.Settings[kubesettings.APINames], kubesettings.Endpoint: c.Settings[kubesettings.Endpoint],
 	})
+	if c.EndpointHost != "" {
+		s.Names = append(s.Names, c.EndpointHost)
+	}
 	return s
 }
 

@@ -118,7 +118,7 @@ func (Kind) Nodes(c *model.Cluster) []kind.NodeSpec {
 
 // Addresses returns the floating address of the API. Clusters with one master have one too,
 // so that they can grow.
-func (Kind) Addresses(*model.Cluster) []string { return []string{kind.EndpointAddress} }
+func (Kind) Addresses(c *model.Cluster) []string { return kind.FloatingAddresses(c) }
 
 // Steps returns the operations of the task that creates or changes a cluster.
 func (Kind) Steps(c *model.Cluster) []string {

@@ -30,7 +30,7 @@ func (p *masterPlanner) setPlans() {
 	leaving := p.Leaving(p.Control)
 	for _, n := range p.Control.Nodes {
 		if released(n) || n.Up && slices.Contains(leaving, n) || n.Unsettled {
-			n.SetPlan(plan.Plan{NodeID: n.Node.VM.ID, Steps: []plan.Step{floating.Release()}})
+			n.SetPlan(plan.Plan{NodeID: n.Node.VM.ID, Steps: p.Release(n)})
 		} else {
 			n.SetPlan(p.planOf(n, n == next, leaving))
 		}
@@ -104,7 +104,7 @@ func (p *masterPlanner) joinSteps(n *node, mayJoin bool) []plan.Step {
 		steps = append(steps, n.Once(prunePodsStep(members.Names())), etcdStep())
 	}
 	steps = append(steps, manifestsStep(), apiStep(n.Address()))
-	if p.Holders().Admits(&n.State) {
+	if p.Holders().Admits(&n.State, p.endpoint) {
 		steps = append(steps, p.holdSteps(n)...)
 	}
 	return append(steps, markStep())

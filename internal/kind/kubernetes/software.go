@@ -1,10 +1,12 @@
 package kubernetes
 
 import (
+	"net"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/floating"
+	"github.com/pleiad/pleiad/internal/kind/kubesettings"
 	"github.com/pleiad/pleiad/internal/kind/lifecycle"
 )
 
@@ -28,7 +30,7 @@ func (s software) Traits() lifecycle.Traits {
 	return lifecycle.Traits{
 		ControlRole: RoleMaster, ServiceRole: RoleEtcd, Stateless: hasEtcdNodes(s.view.Cluster), EverUp: s.everUp(), Restorable: true,
 		ListsWorkloads: true,
-		Endpoint:       endpointURL(s.view.Addresses[kind.EndpointAddress]), Removal: opRemove,
+		Endpoint:       "https://" + net.JoinHostPort(s.view.Host(), kubesettings.APIPort), Port: apiPort, Removal: opRemove,
 		ControlNode: "control plane node", Quorum: "etcd", Force: "ignores disruption budgets and finalizers",
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/egress"
 	"github.com/pleiad/pleiad/internal/kind/firewall"
+	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -23,14 +24,16 @@ func (c *Cluster) Decide(secrets []kind.Request, setPlans func(*kind.Decision)) 
 	if c.View.Addresses[kind.EndpointAddress].IsValid() && len(d.Issue) == 0 && !awaitsAddresses(c) {
 		d.Forget = c.View.Outdated(secrets)
 		setPlans(&d)
+		ownEndpoint{c}.extendPlans()
 		recovery{c}.remember()
 	}
 	d.Stop, d.Remove, d.Replace = remover{c}.stoppable(), remover{c}.removable(), replacer{c}.replacements()
-	d.Noted, d.Ended = c.Budget.noted, c.Budget.ended
+	d.Noted, d.Ended, d.Targets = c.Budget.noted, c.Budget.ended, ownEndpoint{c}.targets()
 	settled := c.View.Cluster.State != model.ClusterCreating
 	for _, n := range c.All {
 		if n.Member && settled {
 			n.MoveTo(nodestate.LaneNetwork, firewall.Step, egress.StepDNS, egress.StepTime, egress.StepFiles, egress.StepApply, egress.StepBack)
+			n.MoveTo(nodestate.LaneNetwork, floating.StepTargets, floating.StepFollow)
 		}
 		n.watch(c.software, settled && c.View.Cluster.Restore == nil)
 		n.Tell(&d)

@@ -20,6 +20,8 @@ type Node struct {
 	// Unsettled is set by the kind while a surplus node may still be joining its group. It would
 	// remain a voter if it were removed now.
 	Unsettled bool
+	// StillServes is set while a leaving node waits for the user's own endpoint. Only its drain may begin meanwhile.
+	StillServes bool
 	// Symptoms and Complaint are empty until the node has worked.
 	Symptoms  Symptoms
 	Complaint Complaint

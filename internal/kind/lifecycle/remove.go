@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/pleiad/pleiad/internal/kind/floating"
 	"github.com/pleiad/pleiad/internal/kind/nodestate"
 	"github.com/pleiad/pleiad/internal/rules/plan"
 )
@@ -25,6 +26,7 @@ func (c *Cluster) Leaving(g *Group) Nodes {
 
 	for _, n := range leaving[:min(len(leaving), MaxLeaving)] {
 		c.Budget.release(n)
+		n.StillServes = ownEndpoint{c}.lingers(n) && !n.Completed(floating.StepRelease)
 	}
 	return leaving
 }
@@ -61,6 +63,8 @@ func (c remover) obstacle(n *Node) string {
 		return "the list of the workloads"
 	case heritage(c).holds(n):
 		return "the transfer of its labels"
+	default:
+		return ownEndpoint(c).obstacle(n)
 	}
 	return ""
 }
@@ -108,6 +112,10 @@ func Evictions(leader *Node, leaving Nodes, of func(*Node) Eviction) []plan.Step
 			first[lane] = n.Spec.Name
 		}
 		for _, stage := range of(n) {
+			if n.StillServes && stage.ID != Drain.Step(n.Spec.Name) {
+				break
+			}
+
 			step := nodestate.WithVariable(stage.Step, "PLEIAD_VM", n.Node.VM.ID) // a new VM with the same name is another node
 			if stage.Patient {
 				step = leader.Patient(step, first[lane])

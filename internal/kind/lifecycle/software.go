@@ -42,8 +42,9 @@ type Traits struct {
 	Restorable bool
 	// ListsWorkloads is set if the kind calls CheckWorkloads.
 	ListsWorkloads bool
-	// Endpoint is the URL of the cluster's API.
+	// Endpoint is the URL of the cluster's API, and Port its port.
 	Endpoint string
+	Port     int
 	// Removal is the operation that removes nodes.
 	Removal string
 

@@ -3,6 +3,8 @@ package lifecycle
 import (
 	"slices"
 	"strings"
+
+	"github.com/pleiad/pleiad/internal/kind/floating"
 )
 
 // Verb is what a leader does to a surplus node. It is part of the ids in stored plans, so its
@@ -31,5 +33,5 @@ func (v Verb) Step(node string) string { return string(v) + "/" + node }
 // IsRemovalStep reports whether an id is that of a Verb's step.
 func IsRemovalStep(id string) bool {
 	verb, node, _ := strings.Cut(id, "/")
-	return node != "" && slices.Contains(verbs, Verb(verb))
+	return node != "" && slices.Contains(verbs, Verb(verb)) || id == floating.StepLeft
 }

@@ -74,6 +74,9 @@ func (a *Agents) NewReport(n *kind.Node) *plan.Report {
 	if n.Plan != nil {
 		r.PlanHash = n.Plan.Hash()
 	}
+	if n.Report != nil {
+		r.Facts.Target = n.Report.Facts.Target
+	}
 	if !a.Older {
 		r.Facts.Revision = model.NodeRevision
 	}

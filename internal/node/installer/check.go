@@ -53,11 +53,24 @@ func readManifest(folder fs.FS, name string) (string, error) {
 // CheckManifest renders a manifest with the add-on's default values for a made-up cluster, and
 // returns the number of its objects.
 func CheckManifest(a *model.AddOn, name, text string) (int, error) {
+	if a.WithoutAddresses {
+		if _, err := checkManifest(a, name, text, false); err != nil {
+			return 0, fmt.Errorf("without addresses: %w", err)
+		}
+	}
+
+	return checkManifest(a, name, text, true)
+}
+
+func checkManifest(a *model.AddOn, name, text string, withAddresses bool) (int, error) {
 	content := []byte(text)
 	if _, isTemplate := classify(name); isTemplate {
 		facts, err := sampleFacts(a)
 		if err != nil {
 			return 0, err
+		}
+		if !withAddresses {
+			facts.Addresses = nil
 		}
 		if content, err = execute(path.Base(name), content, facts); err != nil {
 			return 0, err

@@ -14,6 +14,7 @@ package option
 
 import (
 	"fmt"
+	"net/netip"
 	"reflect"
 	"strconv"
 	"strings"
@@ -39,6 +40,15 @@ var syntaxes = map[string]func(string) error{
 	"window": func(text string) error {
 		_, err := window.Parse(text)
 		return err
+	},
+	"host": func(text string) error {
+		if a, err := netip.ParseAddr(text); err == nil && a.Is4() {
+			return nil
+		}
+		if name, err := input.DNSName(text); err != nil || name != strings.ToLower(text) || strings.Contains(name, "*") {
+			return fmt.Errorf("must be a DNS name or an IPv4 address, without a scheme or a port (was %q)", model.Clip(text))
+		}
+		return nil
 	},
 	"sources": func(text string) error {
 		_, err := sources.Parse(text)

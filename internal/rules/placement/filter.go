@@ -52,7 +52,7 @@ func (at *attempt) fits(n *Node, e *entry, g *group) (reason, candidate) {
 		return noTag, candidate{}
 	case n.Datastore != "" && !slices.ContainsFunc(e.Datastores, n.allows):
 		return noDatastore, candidate{}
-	case slices.ContainsFunc(n.Networks, func(one []string) bool { return !overlap(e.Networks, one) }):
+	case slices.ContainsFunc(n.Networks, func(one []string) bool { return model.NetworkIn(one, e.Networks) == "" }):
 		return noNetwork, candidate{}
 	case !n.Image.RunsOn(e.Architecture, e.Formats):
 		return otherImage, candidate{}

@@ -43,6 +43,8 @@ type Facts struct {
 	// Features are the kernel features that a cluster type may need and the node has, e.g.
 	// ip_vs, br_netfilter, overlay.
 	Features []string `json:"features,omitempty"`
+	// Target is set on the control plane of a cluster that has the user's own endpoint.
+	Target *TargetState `json:"target,omitempty"`
 }
 
 // Report is the state of a node as reported by its agent. The controller keeps the latest one.

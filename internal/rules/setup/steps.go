@@ -158,8 +158,7 @@ func (in Installation) Subnet() model.SetupStep {
 	slices.Sort(networks)
 	networks = slices.Compact(networks)
 	attached := only(in.Subnets, func(s *model.Subnet) bool {
-		onHost := func(name string) bool { return slices.Contains(networks, name) }
-		return len(networks) == 0 || s.HostID != "" || slices.ContainsFunc(s.PortGroups.Names, onHost)
+		return len(networks) == 0 || s.HostID != "" || model.NetworkIn(s.PortGroups.Names, networks) != ""
 	})
 	ranged := only(attached, func(s *model.Subnet) bool { return s.CIDR != "" })
 	ready := only(ranged, func(s *model.Subnet) bool { return s.State == model.StateReady })

@@ -24,6 +24,7 @@ const (
 // Types of events.
 const (
 	TypeCondition = "condition"
+	TypeTargets   = "targets"
 	TypeTest      = "test"
 )
 
@@ -42,6 +43,8 @@ type Event struct {
 	Condition      model.Condition `json:"condition,omitzero"`
 	PreviousStatus string          `json:"previousStatus,omitempty"`
 	Severity       health.Severity `json:"severity,omitempty"`
+
+	Targets []model.EndpointTarget `json:"targets,omitempty"`
 }
 
 // Cluster identifies the cluster of an event.
@@ -123,4 +126,13 @@ func textOf(cl Cluster, c model.Condition) string {
 		text += "\nNext: " + c.Action
 	}
 	return chatEscaper.Replace(text)
+}
+
+func textOfTargets(cl Cluster, targets []model.EndpointTarget) string {
+	var each []string
+	for _, t := range targets {
+		each = append(each, t.String())
+	}
+
+	return chatEscaper.Replace(fmt.Sprintf("Cluster %s in %s has these targets for its endpoint: %s", cl.Name, cl.Project, strings.Join(each, "; ")))
 }

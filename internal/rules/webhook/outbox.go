@@ -28,6 +28,8 @@ type Outbox struct {
 	Announced map[string]string `json:"announced,omitempty"`
 	// FailedTask is the latest task whose failure an event has reported.
 	FailedTask string `json:"failedTask,omitempty"`
+	// Targets are those of the latest event about them.
+	Targets []model.EndpointTarget `json:"targets,omitempty"`
 	// Sequence is the number of the latest event.
 	Sequence int64   `json:"sequence"`
 	Pending  []Event `json:"pending,omitempty"`
@@ -58,15 +60,41 @@ func (o *Outbox) Announce(cl Cluster, changed []model.Condition, now int64) {
 		o.Announced = map[string]string{}
 	}
 	for _, c := range changed {
-		o.Sequence++
 		c.Time = cmp.Or(c.Time, now)
-		o.Pending = append(o.Pending, Event{
-			ID: fmt.Sprintf("%s.%d", o.ID, o.Sequence), Type: TypeCondition, Time: now, Text: textOf(cl, c), Sequence: o.Sequence,
+		o.queue(Event{
+			Type: TypeCondition, Time: now, Text: textOf(cl, c),
 			Cluster: cl, Condition: c, PreviousStatus: cmp.Or(o.Announced[c.Type], health.True), Severity: health.Rate(c),
 		})
 		if o.Announced[c.Type] = c.Status; c.Status == health.True {
 			delete(o.Announced, c.Type)
 		}
+	}
+}
+
+// KnowsTargets reports whether the latest event about the targets of a cluster's endpoint has these.
+func (o *Outbox) KnowsTargets(targets []model.EndpointTarget) bool {
+	return len(targets) == 0 || slices.Equal(o.Targets, targets)
+}
+
+// AnnounceTargets queues an event unless the receiver knows them. It replaces one that is still waiting, because
+// a receiver that comes back must not point a load balancer to nodes of the past.
+func (o *Outbox) AnnounceTargets(cl Cluster, targets []model.EndpointTarget, now int64) {
+	if o.KnowsTargets(targets) {
+		return
+	}
+
+	o.Targets = targets
+	o.Pending = slices.DeleteFunc(o.Pending, func(e Event) bool { return e.Type == TypeTargets })
+	o.queue(Event{Type: TypeTargets, Time: now, Text: textOfTargets(cl, targets), Cluster: cl, Targets: targets})
+}
+
+func (o *Outbox) queue(e Event) {
+	o.Sequence++
+	e.ID, e.Sequence = fmt.Sprintf("%s.%d", o.ID, o.Sequence), o.Sequence
+	o.Pending = append(o.Pending, e)
+
+	if len(o.Pending) > MaxPending && o.Pending[0].Type == TypeTargets {
+		o.Targets = nil // they are announced again
 	}
 	excess := max(len(o.Pending)-MaxPending, 0)
 	o.Pending, o.Dropped = o.Pending[excess:], o.Dropped+excess

@@ -59,8 +59,7 @@ func leaseAssigned(tx *store.Tx, s *model.Subnet, v *model.VM, lease model.Lease
 // HostAssignsIn reports whether a host may choose the addresses of new VMs in a subnet.
 func HostAssignsIn(r store.Reader, s *model.Subnet) bool {
 	hosts, _, _ := store.Hosts.List(r, store.Query{}) // fails only for an unknown index
-	inSubnet := func(network string) bool { return slices.Contains(s.PortGroups.Names, network) }
 	return slices.ContainsFunc(hosts, func(h *model.Host) bool {
-		return h.Facts.AssignsAddresses && slices.ContainsFunc(h.Facts.Networks, inSubnet)
+		return h.Facts.AssignsAddresses && model.NetworkIn(s.PortGroups.Names, h.Facts.Networks) != ""
 	})
 }

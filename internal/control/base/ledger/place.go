@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -187,14 +188,7 @@ func (l *Ledger) refusal(ctx context.Context, r placement.Request, err error) er
 	return placement.Conceal(err)
 }
 
-// SharedNetwork returns the first of a subnet's port groups that a host has.
+// SharedNetwork returns a host's network for the first of a subnet's port groups that it has.
 func SharedNetwork(portGroups, networks []string) string {
-	for _, p := range portGroups {
-		for _, n := range networks {
-			if p == n {
-				return p
-			}
-		}
-	}
-	return portGroups[0]
+	return cmp.Or(model.NetworkIn(portGroups, networks), portGroups[0])
 }

@@ -78,7 +78,9 @@ func Store(tx *store.Tx, l *ledger.Ledger, cl model.Cluster, change model.AddOnC
 	for i := range cl.AddOns {
 		a, wanted := &cl.AddOns[i], 0
 		if !a.Removing {
-			wanted = addon.Addresses(img.Node.AddOn(a.Name), a.Values)
+			if wanted, err = addon.AddressesIn(&cl, img.Node.AddOn(a.Name), a.Values); err != nil {
+				return err
+			}
 		}
 		if err := resize(tx, l, &cl, a, wanted); err != nil {
 			return err
@@ -94,7 +96,8 @@ func Store(tx *store.Tx, l *ledger.Ledger, cl model.Cluster, change model.AddOnC
 // Needs returns the number of addresses and the quota that Store takes for a new cluster.
 func Needs(img *model.NodeImage, cl *model.Cluster) (addresses int, cost quota.Set) {
 	for _, a := range cl.AddOns {
-		addresses += addon.Addresses(img.AddOn(a.Name), a.Values)
+		wanted, _ := addon.AddressesIn(cl, img.AddOn(a.Name), a.Values) // Store refuses it
+		addresses += wanted
 	}
 	if addresses == 0 {
 		return 0, nil

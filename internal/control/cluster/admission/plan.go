@@ -378,6 +378,9 @@ func (r *Request) chooseEndpoint(given string, inRange bool) error {
 	if given == "" {
 		return nil
 	}
+	if r.cluster.EndpointHost != "" {
+		return model.Errorf(model.CodeInvalidEntity, "endpointIp: a cluster with an endpointHost has no floating address").WithAction("leave one out")
+	}
 	if !slices.Contains(r.kind.Addresses(r.cluster), kind.EndpointAddress) {
 		return model.Errorf(model.CodeUnsupported, "endpointIp: clusters of type %s have no floating address", r.cluster.Type).
 			WithAction("leave it out")

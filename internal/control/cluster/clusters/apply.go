@@ -178,6 +178,7 @@ func (r *Reconciler) recordHealth(tx *store.Tx, cl *model.Cluster, d kind.Decisi
 // describe copies the conditions, properties and endpoint of a decision into the cluster.
 func (r *Reconciler) describe(cl *model.Cluster, d kind.Decision) {
 	cl.Conditions = slices.DeleteFunc(slices.Clone(cl.Conditions), func(c model.Condition) bool { return c.Type == conditionReconciled })
+	cl.EndpointTargets = d.Targets
 	cl.NotReadyNodes = d.NotReady[:min(len(d.NotReady), model.MaxNotReadyNodes)]
 	cl.NodesToEvacuate = d.ToEvacuate[:min(len(d.ToEvacuate), model.MaxNotReadyNodes)]
 	cl.SilentNodes = d.Silent[:min(len(d.Silent), model.MaxNotReadyNodes)]

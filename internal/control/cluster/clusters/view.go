@@ -114,11 +114,7 @@ func (c *Core) partialView(cl *model.Cluster, include func(*model.VM) bool) (kin
 	if err != nil {
 		return v, err
 	}
-	for _, name := range k.Addresses(cl) {
-		if a, err := netip.ParseAddr(cl.ExtendedProperties[admission.AddressProperty(name)]); err == nil {
-			v.Addresses[name] = a
-		}
-	}
+	v.Addresses = admission.AddressesOf(k, cl)
 	if cl.Service.Count > 0 {
 		if v.Users, err = serviceUsers(c.Store, cl.ID); err != nil {
 			return v, err

@@ -33,6 +33,7 @@ func Record(r store.Reader, cl *model.Cluster) (*model.ClusterOriginal, Outbound
 		BackupSchedule: cl.BackupSchedule, FormerRetentionMinutes: cl.FormerRetentionMinutes,
 	}
 	o.ControlPlane.Numbers, o.Service.Numbers = nil, nil
+	o.EndpointHost = "" // it would send the clients of a copy to the original
 	for _, login := range cl.Logins {
 		o.Logins = append(o.Logins, login.User)
 	}

@@ -38,8 +38,19 @@ func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateS
 		c.setPools(spec.Pools),
 		c.setFlavors(spec),
 		option.Apply(k, c.after, spec.ClusterOptionChanges),
+		c.checkEndpoint(),
 		c.setDisks(spec),
 	)
+}
+
+// checkEndpoint lets the user's own endpoint change, but neither come nor go: the nodes are built for one kind of endpoint.
+func (c *change) checkEndpoint() error {
+	if (c.before.EndpointHost == "") == (c.after.EndpointHost == "") {
+		return nil
+	}
+
+	return model.Errorf(model.CodeUnsupported, "endpointHost: cluster %s cannot switch between a floating address and an endpoint of your own", c.before.Name).
+		WithAction("create another cluster from its backup, with 'pleiad cluster create --from-backup %s'", c.before.Name)
 }
 
 func (c *change) setSettings(values map[string]string) error {

@@ -30,6 +30,9 @@ func unique(cl *model.Cluster) string {
 	if cl.ExtendedProperties[kind.EndpointAddress+"_ip"] != "" {
 		return "endpointIp"
 	}
+	if cl.EndpointHost != "" {
+		return "endpointHost"
+	}
 	if cl.Type == model.Kubernetes && cl.Settings[model.SettingCNI] == model.NoCNI { // its nodes would never be Ready
 		return "the setting cni=none"
 	}

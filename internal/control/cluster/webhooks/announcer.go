@@ -91,7 +91,8 @@ func (a Announcer) explain(cl *model.Cluster) (_ model.Cluster, failedTask strin
 }
 
 func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID string, cl *model.Cluster, failedTask string, settling bool) error {
-	if box, err := outboxOf(a.Store, hookID, cl.ID); err != nil || len(box.News(cl, failedTask, settling)) == 0 {
+	known, err := outboxOf(a.Store, hookID, cl.ID)
+	if err != nil || len(known.News(cl, failedTask, settling)) == 0 && known.KnowsTargets(cl.EndpointTargets) {
 		return err
 	}
 	from := webhook.Cluster{
@@ -103,6 +104,7 @@ func (a Announcer) announce(ctx context.Context, w *reconcile.Writer, hookID str
 			return err
 		}
 		box.Announce(from, box.News(cl, failedTask, settling), a.Now())
+		box.AnnounceTargets(from, cl.EndpointTargets, a.Now())
 		box.FailedTask = cmp.Or(failedTask, box.FailedTask)
 		return Outboxes.Put(tx, box)
 	})

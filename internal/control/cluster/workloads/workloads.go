@@ -5,6 +5,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/url"
@@ -124,8 +125,9 @@ func (s *Service) kubernetes(clusterID string, as model.ClusterCredential) (*ser
 	if err != nil {
 		return nil, err
 	}
-	if cl.Settings[kubesettings.Endpoint] != "" { // the nodes may not reach the users' load balancer
-		as.Endpoint = "https://" + net.JoinHostPort(cl.ExtendedProperties[admission.AddressProperty(kind.EndpointAddress)], kubesettings.APIPort)
+	if cl.Settings[kubesettings.Endpoint] != "" || cl.EndpointHost != "" { // the nodes may not reach the users' load balancer
+		inside := cmp.Or(cl.ExtendedProperties[admission.AddressProperty(kind.EndpointAddress)], model.InnerEndpoint.String())
+		as.Endpoint = "https://" + net.JoinHostPort(inside, kubesettings.APIPort)
 	}
 	return s.connect(cl, "the API of cluster "+cl.Name, as)
 }

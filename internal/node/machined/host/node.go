@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -71,9 +72,12 @@ func (h *Host) assignAddresses(r link.Request) ([]model.VMNetwork, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.VM.Networks[0].IPAddress, r.VM.Networks[0].MACAddress = n.address(), n.Interface.MAC
+	r.VM.Networks[0].IPAddress, r.VM.Networks[0].MACAddress = n.address(), cmp.Or(n.Interface.MAC, noMAC)
 	return r.VM.Networks, nil
 }
+
+// noMAC stands for the address that a tunnel does not have. An empty one would count as not yet assigned.
+const noMAC = "00:00:00:00:00:00"
 
 func (n *node) address() string {
 	prefix, _ := netip.ParsePrefix(n.Interface.Address) // the survey has printed it

@@ -22,7 +22,7 @@ func Addresses(i net.Interface) (all []netip.Prefix, _ error) {
 	return all, err
 }
 
-// interfaces returns the Ethernet interfaces with an address, those with a default route first.
+// interfaces returns the interfaces with an address, those with a default route first.
 func (f files) interfaces() ([]model.MachineInterface, error) {
 	links, err := net.Interfaces()
 	if err != nil {
@@ -31,7 +31,7 @@ func (f files) interfaces() ([]model.MachineInterface, error) {
 	var routed, others []model.MachineInterface
 	gateways := f.gateways()
 	for _, l := range links {
-		if l.Flags&net.FlagUp == 0 || len(l.HardwareAddr) == 0 {
+		if l.Flags&net.FlagUp == 0 {
 			continue
 		}
 		addresses, err := Addresses(l)

@@ -3,6 +3,7 @@ description: Ingress and Gateway API with an address and TLS (Traefik)
 default: true
 requires: [load-balancer]
 addresses: 1
+withoutAddresses: true # it then listens on every worker's own address
 certificates:
   - {name: default, dnsNames: ["*.$cluster.internal", $domains]}
 values:

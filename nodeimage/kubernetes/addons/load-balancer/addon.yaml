@@ -1,6 +1,7 @@
 version: v0.16.2
 description: Addresses for Services of type LoadBalancer (MetalLB)
 default: true
+withoutAddresses: true
 token: true # the speakers derive the key for their gossip from it
 values:
   - name: addresses

@@ -1,8 +1,4 @@
 apiVersion: v1
-kind: Namespace
-metadata: {name: ingress}
----
-apiVersion: v1
 kind: ServiceAccount
 metadata: {name: traefik, namespace: ingress}
 ---
