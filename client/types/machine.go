@@ -24,6 +24,15 @@ type Machine struct {
 	// SHA-256 of the machine's key. The machine prints it when it joins.
 	Fingerprint string           `json:"fingerprint"`
 	Inventory   MachineInventory `json:"inventory"`
+	// Approval that came with the machine's token. It ends when the machine first connects.
+	Approval *MachineApproval `json:"approval,omitempty"`
+}
+
+// MachineApproval makes a machine a host without a further question.
+type MachineApproval struct {
+	// Principal that has created the token.
+	By     string            `json:"by,omitempty"`
+	Labels map[string]string `json:"labels,omitempty"`
 }
 
 // MachineInventory is what a machine reports about itself.
@@ -70,13 +79,21 @@ type JoinTokenSpec struct {
 	Machines int `json:"machines,omitempty"`
 	// Default: 3600.
 	ValidSeconds int `json:"validSeconds,omitempty"`
+	// Whether each machine that uses the token becomes a host at once.
+	Approve bool `json:"approve,omitempty"`
+	// Labels of these hosts.
+	Labels map[string]string `json:"labels,omitempty"`
+	// Whether the answer has user data.
+	UserData bool `json:"userData,omitempty"`
 }
 
 // JoinToken lets machines join. The server shows it once.
 type JoinToken struct {
 	Token string `json:"token"`
 	// What to run on each machine. It contains the token.
-	Command     string `json:"command"`
+	Command string `json:"command"`
+	// Script with which a new VM installs the package from this server, and joins. It contains the token.
+	UserData    string `json:"userData,omitempty"`
 	Machines    int    `json:"machines"`
 	ExpiresTime int64  `json:"expiresTime"`
 }

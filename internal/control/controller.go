@@ -116,6 +116,8 @@ type Config struct {
 	ContentsDir string
 	// Restic has the paths at which to look for that program. Without any, clusters' backups leave out their volumes.
 	Restic []string
+	// MachinePackages are those among the server's downloads.
+	MachinePackages []machines.Package
 	// CompanyCAs returns what verifies the server's certificate for people, which restic can get too. It is optional.
 	CompanyCAs func() []byte
 	// BackupLimit is the total size of each project's backups in bytes; 0 means backups.DefaultLimit.
@@ -343,13 +345,16 @@ func New(cfg Config) *Controller {
 		settings.Dial, core.DialFromNode = passwordcheck.Directly, access.Dial
 	}
 	return &Controller{
-		Tenancy:    tenancy,
-		Accounts:   &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth, Audit: recorder},
-		Audit:      recorder,
-		Authority:  &authority.Service{Base: base, Writer: users, Source: cas},
-		Subnets:    subnetService,
-		Hosts:      hostService,
-		Machines:   &machines.Service{Base: base, Writer: users, Connectors: cfg.Connectors, Trust: cas.Trust, URLs: runner.URLs, Upgraded: cfg.Store.Upgraded},
+		Tenancy:   tenancy,
+		Accounts:  &accounts.Service{Base: base, Writer: users, Tenancy: tenancy, Auth: auth, Audit: recorder},
+		Audit:     recorder,
+		Authority: &authority.Service{Base: base, Writer: users, Source: cas},
+		Subnets:   subnetService,
+		Hosts:     hostService,
+		Machines: &machines.Service{
+			Base: base, Writer: users, Connectors: cfg.Connectors, Trust: cas.Trust, URLs: runner.URLs, Upgraded: cfg.Store.Upgraded,
+			CreateHost: hostService.CreateHost, Packages: cfg.MachinePackages,
+		},
 		Images:     &images.Service{Base: base, Writer: users, Files: files, Ledger: ledger, Types: core.Types()},
 		VMs:        vmService,
 		Disks:      diskService,

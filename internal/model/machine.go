@@ -39,6 +39,13 @@ type Machine struct {
 	HostID      string           `json:"hostId,omitempty"`
 	Fingerprint string           `json:"fingerprint" doc:"SHA-256 of the machine's key. The machine prints it when it joins."`
 	Inventory   MachineInventory `json:"inventory"`
+	Approval    *MachineApproval `json:"approval,omitempty" doc:"Approval that came with the machine's token. It ends when the machine first connects."`
+}
+
+// MachineApproval makes a machine a host without a further question.
+type MachineApproval struct {
+	By     string            `json:"by,omitempty" doc:"Principal that has created the token."`
+	Labels map[string]string `json:"labels,omitempty"`
 }
 
 // MachineInventory is what a machine reports about itself.
@@ -136,12 +143,17 @@ const DefaultJoinValidity = time.Hour
 type JoinTokenSpec struct {
 	Machines     int `json:"machines,omitempty" minimum:"0" maximum:"1000" doc:"Number of machines that can use the token. Default: 1."`
 	ValidSeconds int `json:"validSeconds,omitempty" minimum:"0" maximum:"604800" doc:"Default: 3600."`
+
+	Approve  bool              `json:"approve,omitempty" doc:"Whether each machine that uses the token becomes a host at once."`
+	Labels   map[string]string `json:"labels,omitempty" maxProperties:"64" doc:"Labels of these hosts."`
+	UserData bool              `json:"userData,omitempty" doc:"Whether the answer has user data."`
 }
 
 // JoinToken lets machines join. The server shows it once.
 type JoinToken struct {
 	Token       string `json:"token"`
 	Command     string `json:"command" doc:"What to run on each machine. It contains the token."`
+	UserData    string `json:"userData,omitempty" doc:"Script with which a new VM installs the package from this server, and joins. It contains the token."`
 	Machines    int    `json:"machines"`
 	ExpiresTime int64  `json:"expiresTime"`
 }

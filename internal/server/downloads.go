@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/base/throttle"
+	"github.com/pleiad/pleiad/internal/control/infra/machines"
 	"github.com/pleiad/pleiad/internal/model"
 )
 
@@ -26,7 +27,7 @@ const (
 	downloadsPerAddress, downloadsInTotal = 4, 32
 )
 
-// download is an archive with the command line for one platform.
+// download is an archive with the command line, or a package for machines, for one platform.
 type download struct {
 	OS     string `json:"os"`
 	Arch   string `json:"arch"`
@@ -42,6 +43,8 @@ type download struct {
 type downloads struct {
 	Version string     `json:"version"`
 	Files   []download `json:"files"`
+	// Machines are the packages for operators' own machines.
+	Machines []download `json:"machines,omitempty"`
 
 	dir               string
 	perAddress, total throttle.Slots
@@ -68,14 +71,29 @@ func openDownloads(dir, version string) (*downloads, error) {
 	if index.Version != version {
 		return d, fmt.Errorf("the files are of release %s, and this server is %s", index.Version, version)
 	}
-	for _, f := range index.Files {
-		if file, err := d.open(f.Name); err == nil { // operators can delete the platforms that they do not need
+	d.Files, d.Machines = append(d.Files, d.present(index.Files)...), d.present(index.Machines)
+	return d, nil
+}
+
+// present returns the files that exist, with their URLs. Operators can delete the platforms that they do not need.
+func (d *downloads) present(listed []download) (found []download) {
+	for _, f := range listed {
+		if file, err := d.open(f.Name); err == nil {
 			_ = file.Close()
 			f.URL = downloadsPath + f.Name
-			d.Files = append(d.Files, f)
+			found = append(found, f)
 		}
 	}
-	return d, nil
+
+	return found
+}
+
+func (d *downloads) machinePackages() (all []machines.Package) {
+	for _, f := range d.Machines {
+		all = append(all, machines.Package{Architecture: f.Arch, Path: f.URL, SHA256: f.SHA256})
+	}
+
+	return all
 }
 
 // open opens a regular file. Neither its name nor a symbolic link can lead out of the directory.
@@ -96,7 +114,7 @@ func (d *downloads) open(name string) (*os.File, error) {
 func (d *downloads) before(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, below := strings.CutPrefix(r.URL.Path, downloadsPath)
-		known := name == downloadsIndex || slices.ContainsFunc(d.Files, func(f download) bool { return f.Name == name })
+		known := name == downloadsIndex || slices.ContainsFunc(slices.Concat(d.Files, d.Machines), func(f download) bool { return f.Name == name })
 		reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 		if !below || !known || !reads {
 			next.ServeHTTP(w, r)

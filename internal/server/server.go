@@ -97,6 +97,10 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	hostname, _ := os.Hostname() // only for display: replicas are identified by id
 	name := fmt.Sprintf("%s:%d", hostname, port)
+	offered, err := openDownloads(o.Downloads, o.Version)
+	if err != nil {
+		o.Logger.Warn("cannot offer the command line for download", "directory", o.Downloads, "error", err)
+	}
 	controller := control.New(control.Config{
 		Store: st, Kinds: o.Kinds, Library: &declared.Library{Mends: kinds.Mends()}, SoloRoles: []kind.SoloRole{spec.Role},
 		Connectors: o.Connectors, Images: images, Identity: identity.control(),
@@ -108,7 +112,8 @@ func Run(ctx context.Context, o Options) (err error) {
 		ChangesDir: filepath.Join(o.DataDir, "backups", "changes", identity.control().ID), TryPasswords: true,
 		ImportsDir:  filepath.Join(o.DataDir, "imports"),
 		ContentsDir: filepath.Join(o.DataDir, "backups", "contents"), Restic: restic.Paths(),
-		CompanyCAs: func() []byte { return files.company.Load().trustAnchors() },
+		CompanyCAs:      func() []byte { return files.company.Load().trustAnchors() },
+		MachinePackages: offered.machinePackages(),
 	})
 	writeToken := func(ctx context.Context) error {
 		return writeAdminToken(ctx, controller, filepath.Join(o.DataDir, localserver.TokenFile), name, o.Logger)
@@ -120,10 +125,6 @@ func Run(ctx context.Context, o Options) (err error) {
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	offered, err := openDownloads(o.Downloads, o.Version)
-	if err != nil {
-		o.Logger.Warn("cannot offer the command line for download", "directory", o.Downloads, "error", err)
-	}
 	var open sync.WaitGroup // requests, and the links of nodes
 	config := apiConfig(ctx, o, st, identity, controller, files)
 	containers := docker.New(controller, o.containerImages(identity))

@@ -35,7 +35,10 @@ func newYard(t *testing.T, suite string) yard {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("install Debian: %v\n%s", err, tail(out, 4000))
 	}
-	y.box = newBox(t)
+
+	// The server offers what its package has.
+	wiretest.Host.Shell(t, `dpkg-deb --extract "${1%/*}"/pleiad_*.deb "$2/server"`, deb, y.system)
+	y.box = newBox(t, "--downloads", y.system+"/server/usr/share/pleiad/downloads")
 	y.gateway = routeSecondSubnet(t, y.box)
 	return y
 }

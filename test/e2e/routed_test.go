@@ -59,16 +59,25 @@ func newRented(t *testing.T, machines int) rented {
 	wiretest.Host.Shell(t, rentedRules, bridge, rentedRouter)
 	t.Cleanup(func() { wiretest.Host.Shell(t, `ip link delete "$1"; nft delete table ip "$1"`, bridge) })
 
+	userData := filepath.Join(t.TempDir(), "user-data")
+	script := r.run(t, time.Minute, "machine", "token", "--user-data", "--approve", "--label", "site=rented", "--machines", fmt.Sprint(machines))
+	check(t, os.WriteFile(userData, []byte(script), 0o600))
+
 	r.lxc(t, 0, "image", "import", filepath.Join(r.system, "plain.tar"), "--alias", "plain")
 	for i := range machines {
 		name, address := fmt.Sprint("rented-", i), fmt.Sprint("203.0.113.", 20+10*i)
 		network := fmt.Sprintf("[Match]\nName=eth0\n[Network]\nAddress=%s/32\n[Route]\nGateway=%s\nGatewayOnLink=yes\n", address, rentedRouter)
 		// The port passes nothing to its neighbors, and no packet or ARP with another address.
 		r.startMachine(t, name, network, "parent="+bridge, "security.port_isolation=true", "security.ipv4_filtering=true", "ipv4.address="+address)
-		r.shell(t, name, r.joinCommand(t))
-		r.run(t, 2*time.Minute, "machine", "approve", name)
+		r.lxc(t, 0, "file", "push", userData, name+"/root/")
+		r.shell(t, name, "set -e; dpkg --purge pleiad-machine; rm /etc/apt/sources.list; sh /root/user-data; sh /root/user-data")
 		r.addresses[name] = address
 	}
+	eventually(t, "all machines are hosts with the label", 3*time.Minute, func() (bool, string) {
+		hosts := get[[]model.Host](t, r.box, "host", "list")
+		isOther := func(h model.Host) bool { return h.Labels["site"] != "rented" || h.State != model.HostReady }
+		return len(slices.DeleteFunc(slices.Clone(hosts), isOther)) == machines, fmt.Sprint(hosts)
+	})
 	r.run(t, time.Minute, "subnet", "create", "-n", "rented", "--portgroups", rentedNetwork, "--cidr", rentedNetwork, "--dns", rentedRouter)
 
 	return r

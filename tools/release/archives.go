@@ -63,7 +63,7 @@ func (r *release) packClients(context.Context) error {
 		}
 		index = append(index, download{system, arch, name, len(content), fmt.Sprintf("%x", sha256.Sum256(content))})
 	}
-	content, err := json.MarshalIndent(map[string]any{"version": "v" + r.version, "files": index}, "", "  ")
+	content, err := json.MarshalIndent(map[string]any{"version": "v" + r.version, "files": index, "machines": r.machinePackages}, "", "  ")
 	if err != nil {
 		return err
 	}

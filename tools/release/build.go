@@ -28,6 +28,8 @@ type release struct {
 	programs map[string]string
 	// nodePrograms has the compiled nodePackages of each platform that has a server.
 	nodePrograms map[string][]string
+	// machinePackages are those that packMachines has written.
+	machinePackages []download
 }
 
 // file is a file in an archive or a package.
@@ -48,7 +50,7 @@ const ownPlatform = runtime.GOOS + "/" + runtime.GOARCH
 func (r *release) build(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
 		r.compile, r.identify, r.compileForNodes, r.compileRestic, r.document, r.listDependencies,
-		r.packClients, r.packServers, r.packMachines, r.packProviders,
+		r.packMachines, r.packClients, r.packServers, r.packProviders,
 	} {
 		if err := step(ctx); err != nil {
 			return err

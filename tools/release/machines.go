@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -57,5 +59,6 @@ func (r *release) packMachine(arch string) error {
 	if err := deb.Default.Package(info, &out); err != nil {
 		return err
 	}
+	r.machinePackages = append(r.machinePackages, download{"linux", arch, name, out.Len(), fmt.Sprintf("%x", sha256.Sum256(out.Bytes()))})
 	return write(filepath.Join(r.out, name), out.Bytes())
 }

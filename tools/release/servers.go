@@ -84,6 +84,9 @@ func (r *release) sharedFiles(ctx context.Context) ([]file, error) {
 	for _, platform := range r.platforms {
 		add(filepath.Join(r.out, r.clientArchive(platform)), downloadsDir+r.clientArchive(platform))
 	}
+	for _, p := range r.machinePackages {
+		add(filepath.Join(r.out, p.Name), downloadsDir+p.Name)
+	}
 	for _, name := range []string{"alerts.yaml", "dashboard.json"} {
 		add("deploy/monitoring/"+name, "share/pleiad/monitoring/"+name)
 	}

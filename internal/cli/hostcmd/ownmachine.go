@@ -74,7 +74,8 @@ func machineToken(s *kit.Session) *cobra.Command {
 		Use: "token", Short: "Print the command with which machines join", Args: kit.Args(0, 0),
 		Long: `Print the command with which a Debian or Ubuntu machine joins. It needs the package pleiad-machine.
 The command contains a secret token, which the server shows only once.`,
-		Example: "  pleiad machine token\n  pleiad machine token --machines 20 --valid-for 24h",
+		Example: "  pleiad machine token\n  pleiad machine token --machines 20 --valid-for 24h\n" +
+			"  pleiad machine token --user-data --approve --label site=fsn1 > user-data.sh",
 		RunE: s.Run(func(ctx context.Context, api *client.Client, _ []string) error {
 			spec.ValidSeconds = int(validity.Seconds())
 			token, err := api.Machines.CreateJoinToken(ctx, spec)
@@ -84,6 +85,10 @@ The command contains a secret token, which the server shows only once.`,
 			if s.Out.Format.Structured() {
 				return s.Out.PrintDocument(token)
 			}
+			if spec.UserData {
+				_, err = fmt.Fprint(s.Out.W, token.UserData)
+				return err
+			}
 			s.Out.Say("Until %s, %s can join with this command:", kit.TimeText(token.ExpiresTime), model.Count(token.Machines, "machine"))
 			_, err = fmt.Fprintln(s.Out.W, kit.OneLine(token.Command))
 			return err
@@ -91,6 +96,9 @@ The command contains a secret token, which the server shows only once.`,
 	}
 	c.Flags().IntVar(&spec.Machines, "machines", 1, "`NUMBER` of machines that can use the token")
 	c.Flags().DurationVar(&validity, "valid-for", model.DefaultJoinValidity, "`DURATION` after which the token expires, at most 168h")
+	c.Flags().BoolVar(&spec.UserData, "user-data", false, "print a script with which a new VM installs the package from the server, and joins")
+	c.Flags().BoolVar(&spec.Approve, "approve", false, "make each machine that uses the token a host at once")
+	addHostLabelFlag(c.Flags(), &spec.Labels)
 	flagvalue.Define(c.Flags(), "machines", "count 1..1000")
 	flagvalue.Define(c.Flags(), "valid-for", "duration 1s..168h")
 	return c

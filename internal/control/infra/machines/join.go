@@ -25,6 +25,8 @@ type joinToken struct {
 	// Machines is the number that may join, and Joined the number that have.
 	Machines int `json:"machines"`
 	Joined   int `json:"joined"`
+
+	Approval *model.MachineApproval `json:"approval,omitempty"`
 }
 
 var joinTokens = store.NewCollection("join-tokens", store.Schema[joinToken]{ID: func(t *joinToken) string { return t.ID }})
@@ -42,6 +44,9 @@ func (s *Service) CreateJoinToken(ctx context.Context, spec model.JoinTokenSpec)
 	if _, err := s.answerer(); err != nil {
 		return t, err
 	}
+	if err := s.checkSpec(spec); err != nil {
+		return t, err
+	}
 	if upgraded, err := s.Upgraded(ctx); err != nil || !upgraded { // they would put any VM of any tenant on a machine
 		return t, cmp.Or[error](err, model.Errorf(model.CodeStateError, "servers of an older release are running").WithAction("upgrade them first"))
 	}
@@ -51,12 +56,23 @@ func (s *Service) CreateJoinToken(ctx context.Context, spec model.JoinTokenSpec)
 	}
 	t.Token, t.Machines = link.Token(rand.Text(), trust.Current().Fingerprint()), cmp.Or(spec.Machines, 1)
 	t.ExpiresTime = s.Now() + cmp.Or(int64(spec.ValidSeconds)*1000, model.DefaultJoinValidity.Milliseconds())
-	t.Command = fmt.Sprintf("echo %s | sudo pleiad-machine join %s", t.Token, s.URLs("")[0])
+
+	server := s.URLs("")[0]
+	t.Command = fmt.Sprintf("echo %s | sudo pleiad-machine join %s", t.Token, server)
+	if spec.UserData {
+		t.UserData = s.userData(server, t.Token)
+	}
+
+	stored := &joinToken{ID: link.Fingerprint(t.Token), ExpiresTime: t.ExpiresTime, Machines: t.Machines}
+	if spec.Approve {
+		stored.Approval = &model.MachineApproval{By: tasks.UserOf(ctx), Labels: spec.Labels}
+	}
+
 	return t, s.Update(ctx, func(tx *store.Tx) error {
 		if err := s.forgetExpired(tx); err != nil {
 			return err
 		}
-		return joinTokens.Put(tx, &joinToken{ID: link.Fingerprint(t.Token), ExpiresTime: t.ExpiresTime, Machines: t.Machines})
+		return joinTokens.Put(tx, stored)
 	})
 }
 
@@ -91,7 +107,7 @@ func (s *Service) Join(ctx context.Context, key string, j link.Join) (link.Welco
 			return err
 		}
 		token.Joined++
-		m = &model.Machine{Meta: s.NewMeta("machine", j.Name), Fingerprint: link.Fingerprint(key), Inventory: j.Inventory}
+		m = &model.Machine{Meta: s.NewMeta("machine", j.Name), Fingerprint: link.Fingerprint(key), Inventory: j.Inventory, Approval: token.Approval}
 		task := s.CompletedTask("JOIN_MACHINE", model.Entity{ID: m.ID, Kind: m.Kind})
 		return errors.Join(joinTokens.Put(tx, token), store.Machines.Put(tx, m), store.Tasks.Put(tx, task))
 	})

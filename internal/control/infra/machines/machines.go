@@ -30,6 +30,9 @@ type Service struct {
 	URLs func(id string) []string
 	// Upgraded reports whether all servers have this release.
 	Upgraded func(context.Context) (bool, error)
+	// CreateHost approves a machine.
+	CreateHost func(context.Context, model.HostCreateSpec) (*model.Task, error)
+	Packages   []Package
 }
 
 // Identify returns the machine that has a key, and at least one of its network cards.
@@ -61,6 +64,9 @@ func (s *Service) Hello(ctx context.Context, key string, hello link.Hello) (link
 			m.Inventory = hello.Inventory
 			return store.Machines.Put(tx, m)
 		})
+	}
+	if err == nil && m.Approval != nil { // only now, because registering a host needs its connection
+		err = s.approve(ctx, m)
 	}
 	if err != nil {
 		return link.Welcome{}, err
