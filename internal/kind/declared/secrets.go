@@ -105,7 +105,7 @@ func withHost(host string, names []string, addresses []netip.Addr) ([]string, []
 func certificateName(cl *model.Cluster, n *node, index int) string {
 	name := n.Spec.Role + "/" + n.Spec.Name + "/" + n.Address().String()
 	if cl.EndpointHost != "" {
-		name += "/" + digest(cl.EndpointHost)[:8]
+		name += "/" + cl.EndpointHost
 	}
 	if index > 0 {
 		name += fmt.Sprint("/", index)
