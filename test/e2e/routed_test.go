@@ -18,15 +18,11 @@ import (
 	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
-const (
-	rentedNetwork = "203.0.113.0/24"
-	// rentedRouter is this machine, which also runs the users' load balancer.
-	rentedRouter = "203.0.113.1"
-)
-
 // rented has own machines as a provider rents them out: each has a /32, and reaches the others only through a router.
 type rented struct {
 	yard
+	// router is this machine, which also runs the users' load balancer.
+	router string
 	// addresses are those of the machines, by name.
 	addresses map[string]string
 	balancer  string // the socket for HAProxy's commands
@@ -55,8 +51,10 @@ END`
 func newRented(t *testing.T, machines int) rented {
 	t.Helper()
 	r := rented{yard: newYard(t, "trixie"), addresses: map[string]string{}}
-	bridge := r.bridge + "r"
-	wiretest.Host.Shell(t, rentedRules, bridge, rentedRouter)
+	// These addresses are not private, and yet reserved for tests (RFC 2544).
+	bridge, prefix := r.bridge+"r", fmt.Sprintf("198.19.%d.", r.address.Addr().As4()[2])
+	r.router = prefix + "1"
+	wiretest.Host.Shell(t, rentedRules, bridge, r.router)
 	t.Cleanup(func() { wiretest.Host.Shell(t, `ip link delete "$1"; nft delete table ip "$1"`, bridge) })
 
 	userData := filepath.Join(t.TempDir(), "user-data")
@@ -65,8 +63,8 @@ func newRented(t *testing.T, machines int) rented {
 
 	r.lxc(t, 0, "image", "import", filepath.Join(r.system, "plain.tar"), "--alias", "plain")
 	for i := range machines {
-		name, address := fmt.Sprint("rented-", i), fmt.Sprint("203.0.113.", 20+10*i)
-		network := fmt.Sprintf("[Match]\nName=eth0\n[Network]\nAddress=%s/32\n[Route]\nGateway=%s\nGatewayOnLink=yes\n", address, rentedRouter)
+		name, address := fmt.Sprint("rented-", i), fmt.Sprint(prefix, 20+10*i)
+		network := fmt.Sprintf("[Match]\nName=eth0\n[Network]\nAddress=%s/32\n[Route]\nGateway=%s\nGatewayOnLink=yes\n", address, r.router)
 		// The port passes nothing to its neighbors, and no packet or ARP with another address.
 		r.startMachine(t, name, network, "parent="+bridge, "security.port_isolation=true", "security.ipv4_filtering=true", "ipv4.address="+address)
 		r.lxc(t, 0, "file", "push", userData, name+"/root/")
@@ -78,7 +76,7 @@ func newRented(t *testing.T, machines int) rented {
 		isOther := func(h model.Host) bool { return h.Labels["site"] != "rented" || h.State != model.HostReady }
 		return len(slices.DeleteFunc(slices.Clone(hosts), isOther)) == machines, fmt.Sprint(hosts)
 	})
-	r.run(t, time.Minute, "subnet", "create", "-n", "rented", "--portgroups", rentedNetwork, "--cidr", rentedNetwork, "--dns", rentedRouter)
+	r.run(t, time.Minute, "subnet", "create", "-n", "rented", "--portgroups", prefix+"0/24", "--cidr", prefix+"0/24", "--dns", r.router)
 
 	return r
 }
@@ -91,7 +89,7 @@ func (r *rented) startBalancer(t *testing.T, port string) {
 
 	_, example, _ := strings.Cut(string(must(os.ReadFile("../../docs/hosts/routed-networks.md"))), "```haproxy\n")
 	example, _, _ = strings.Cut(example, "  server ")
-	config := "global\n  maxconn 500\n  stats socket " + r.balancer + " level admin\n" + strings.Replace(example, ":5432", rentedRouter+":"+port, 1)
+	config := "global\n  maxconn 500\n  stats socket " + r.balancer + " level admin\n" + strings.Replace(example, ":5432", r.router+":"+port, 1)
 	for _, address := range r.addresses {
 		config += fmt.Sprintf("  server %s %[1]s:%s disabled\n", address, port)
 	}
@@ -101,7 +99,7 @@ func (r *rented) startBalancer(t *testing.T, port string) {
 	haproxy.Stderr, haproxy.SysProcAttr = t.Output(), &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	check(t, haproxy.Start())
 	t.Cleanup(func() { _ = haproxy.Wait() }) // the end of the test has killed it
-	awaitPort(t, rentedRouter, port, true)
+	awaitPort(t, r.router, port, true)
 }
 
 // followTargets gives the load balancer the cluster's present targets, and returns the cluster.
@@ -170,7 +168,7 @@ func TestRoutedKubernetes(t *testing.T) {
 func (r rented) live(t *testing.T, k routedKind) {
 	create := append([]string{"cluster", "create", "demo", "--control-plane", "3", "-v", "small", "--subnet-id", "rented"}, k.flags...)
 	r.refuse(t, "--endpoint-host", create...)
-	_, warnings, err := r.try(t, 15*time.Minute, append(create, "--endpoint-host", rentedRouter)...)
+	_, warnings, err := r.try(t, 15*time.Minute, append(create, "--endpoint-host", r.router)...)
 	if wantIn(t, warnings, "does not encrypt"); err != nil {
 		t.Fatalf("%v: %s", err, warnings)
 	}
@@ -231,7 +229,7 @@ func (r rented) live(t *testing.T, k routedKind) {
 func TestRoutedIngress(t *testing.T) {
 	r := newRented(t, 2)
 	r.run(t, 15*time.Minute, "cluster", "create", "demo", "--type", "kubernetes", "-c", "1", "-v", "small", "--subnet-id", "rented",
-		"--endpoint-host", rentedRouter, "--add-on", "ingress")
+		"--endpoint-host", r.router, "--add-on", "ingress")
 	r.startBalancer(t, "6443")
 	r.followTargets(t)
 	eventually(t, "the endpoint serves", 3*time.Minute, func() (bool, string) {
