@@ -139,9 +139,8 @@ func (in *inspection) checkNetworks(ctx context.Context) error {
 		case n.ProjectID != in.project.ID:
 			in.Add("networks", model.SeverityWarning, "find out with 'pleiad host check HOST --trial'; if it does, "+ownNetwork,
 				"network %s belongs to another project, so Neutron may refuse the floating address that a control plane needs", name)
-		default:
-			in.Add("networks", model.SeverityOK, "", "network %s has the addresses %s and the MTU %d", name, own[0].CIDR, n.MTU)
 		}
+		in.Add("networks", model.SeverityOK, "", "network %s has the addresses %s and the MTU %d", name, own[0].CIDR, n.MTU)
 		in.Networks = append(in.Networks, describeNetwork(name, own[0]))
 	}
 	return err

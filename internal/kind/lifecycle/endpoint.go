@@ -85,6 +85,20 @@ func (c ownEndpoint) obstacle(n *Node) string {
 	return fmt.Sprintf("the load balancer of %s to check the new target %s (%s)", c.View.Cluster.EndpointHost, unknown.Address(), unknown.Spec.Name)
 }
 
+// delay describes a node that waits for the endpoint in either stage, or is "". Its successor may be waiting for its disk meanwhile.
+func (c ownEndpoint) delay() string {
+	for _, n := range c.Control.Nodes.Where(func(n *Node) bool { return !n.Wanted }) {
+		switch {
+		case n.StillServes && n.Did(floating.StepWithdraw):
+			return c.Activity(n)
+		case !n.Exit.Granted() && c.obstacle(n) != "":
+			return n.Spec.Name + " waits for " + c.obstacle(n)
+		}
+	}
+
+	return ""
+}
+
 // lingers reports whether a leaving node has a second stage. It has none if no other node could serve meanwhile.
 func (c ownEndpoint) lingers(n *Node) bool {
 	if !c.isPatient() || n.group != c.Control || !n.Health.Responsive() {

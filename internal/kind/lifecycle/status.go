@@ -152,6 +152,8 @@ func (c *Cluster) ControlPlaneStatus() string {
 	switch n := g.Wanted.First(func(n *Node) bool { return !serves(n) }); {
 	case n == nil:
 		return status
+	case ownEndpoint{c}.delay() != "":
+		return status + "; " + ownEndpoint{c}.delay()
 	case !n.Up:
 		return status + "; " + c.Activity(n)
 	case n.absent() || isHalted(n):
