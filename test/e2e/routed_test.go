@@ -218,6 +218,8 @@ func (r rented) live(t *testing.T, k routedKind) {
 		t.Fatalf("got the targets %v, want three others than %v", now, first)
 	}
 
+	r.run(t, 5*time.Minute, "cluster", "backup", "create", "demo")
+
 	t.Log("a voter that serves is lost")
 	await(k.write("second"))
 	r.lxc(t, 0, "stop", "--force", r.serving(t))

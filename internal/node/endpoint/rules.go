@@ -12,7 +12,8 @@ import (
 )
 
 // rulesTemplate takes the inner endpoint, the node's address, the rules that translate addresses, and the chosen target.
-// Connections to a former target are reset, as the new holder of a floating address would reset them.
+// Connections to a former target are reset, as the new holder of a floating address would reset them. No program
+// sees the inner endpoint as a source, because those that check sources expect the subnet.
 const rulesTemplate = `add table ip pleiad-endpoint
 delete table ip pleiad-endpoint
 table ip pleiad-endpoint {
@@ -26,7 +27,8 @@ table ip pleiad-endpoint {
   }
   chain source {
     type nat hook postrouting priority 99
-    ct original ip daddr %[1]s ip daddr != %[1]s snat to %[2]s
+    ct original ip daddr %[1]s snat to %[2]s
+    ip saddr %[1]s snat to %[2]s
   }
   chain output {
     type filter hook output priority filter

@@ -40,18 +40,29 @@ func TestRulesLeadToTheChosenTarget(t *testing.T) {
 		return conn, err
 	}
 
-	load(node, rules(own, other, nil))
-	conn, err := dial(node)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = conn.Close() }()
-	if accepted, err := listener.Accept(); err != nil || accepted.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap() != own {
-		t.Fatalf("got %v and error %v, want a connection from the node's own address", accepted, err)
+	connect := func(from wiretest.Namespace, source netip.Addr) net.Conn {
+		t.Helper()
+		conn, err := dial(from)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+
+		accepted, err := listener.Accept()
+		if err != nil || accepted.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap() != source {
+			t.Fatalf("got %v and error %v, want a connection from %s", accepted, err, source)
+		}
+		t.Cleanup(func() { _ = accepted.Close() })
+
+		return conn
 	}
 
+	load(node, rules(own, other, nil))
+	connect(target, other)
+	conn := connect(node, own)
+
 	load(node, rules(own, netip.Addr{}, nil))
-	_, err = io.WriteString(conn, "query")
+	_, err := io.WriteString(conn, "query")
 	if err == nil {
 		_ = conn.SetDeadline(time.Now().Add(time.Minute))
 		_, err = conn.Read(make([]byte, 1))
