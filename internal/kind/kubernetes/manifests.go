@@ -42,6 +42,8 @@ type systemValues struct {
 	EndpointURL  string
 	EndpointHost string
 	EndpointPort int
+	// PodsReachEndpoint is false for the inner endpoint, which only the node's own network has.
+	PodsReachEndpoint bool
 	// Zones has each zone before those that contain it, because CoreDNS takes the first that matches.
 	Zones  []string
 	Egress model.Egress
@@ -65,6 +67,7 @@ func newSystemValues(v *kind.View, img images) systemValues {
 		Egress:       v.Egress,
 		Zones:        slices.SortedFunc(maps.Keys(v.Egress.DNSZones), longestFirst),
 	}
+	values.PodsReachEndpoint = endpoint != model.InnerEndpoint
 	if v.Subnet != nil && len(v.Subnet.DNS) > 0 {
 		values.Upstream = strings.Join(v.Subnet.DNS, " ")
 	}

@@ -159,12 +159,14 @@ spec:
         image: {{.CoreDNS}}
         imagePullPolicy: IfNotPresent
         args: [-conf, /etc/coredns/Corefile]
+        {{- if .PodsReachEndpoint}}
         env:
         # The API's own address, not its service, so that DNS does not wait for kube-proxy.
         - name: KUBERNETES_SERVICE_HOST
           value: "{{.EndpointHost}}"
         - name: KUBERNETES_SERVICE_PORT
           value: "{{.EndpointPort}}"
+        {{- end}}
         ports:
         - name: dns
           containerPort: 53
