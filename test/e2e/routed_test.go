@@ -183,7 +183,7 @@ func (r rented) live(t *testing.T, k routedKind) {
 		eventually(t, "the endpoint serves", 3*time.Minute, func() (bool, string) { return use(args) })
 	}
 	r.startBalancer(t, k.port)
-	first := r.followTargets(t).EndpointTargets
+	firstImage := r.followTargets(t).ImageID
 	await(k.write("first"))
 
 	t.Log("no node leaves before the load balancer knows its successor")
@@ -211,13 +211,11 @@ func (r rented) live(t *testing.T, k routedKind) {
 		return c.TaskID == "", fmt.Sprint(c.EndpointTargets)
 	})
 	t.Logf("%d reads have failed: %q", len(failures), failures)
-	isOld := func(e model.EndpointTarget) bool {
-		return slices.ContainsFunc(first, func(old model.EndpointTarget) bool { return old.Node == e.Node })
-	}
-	if now := r.followTargets(t).EndpointTargets; len(now) != 3 || slices.ContainsFunc(now, isOld) {
-		t.Fatalf("got the targets %v, want three others than %v", now, first)
-	}
 
+	nodes := get[[]model.VM](t, r.box, "cluster", "list-vms", "demo")
+	if len(nodes) != 3 || slices.ContainsFunc(nodes, func(v model.VM) bool { return v.SourceImageID == firstImage }) {
+		t.Fatalf("got the nodes %+v, want three of the new image", nodes)
+	}
 	r.run(t, 5*time.Minute, "cluster", "backup", "create", "demo")
 
 	t.Log("a voter that serves is lost")
