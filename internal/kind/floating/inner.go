@@ -34,9 +34,9 @@ RestartSec=1
 OOMScoreAdjust=-900
 `
 
-// followScript can tell an older agent only by its usage.
+// followScript does not run an older agent to find out, because some would ignore the arguments.
 const followScript = `set -e
-if ! ` + agent + ` usage 2>&1 | grep -q endpoint; then
+if ! grep -qF pleiad-endpoint/state ` + agent + `; then
   echo "error: an image from before v0.7.0 needs a floating address; build a new one" >&2
   exit 1
 fi

@@ -4,6 +4,7 @@
 package admission
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -54,7 +55,7 @@ func (c *Planner) NewCluster(ctx context.Context, p *model.Project, spec model.C
 	} else if err != nil {
 		return nil, err
 	}
-	if err := checkRules(r); err != nil {
+	if err := cmp.Or(checkRules(r), checkServers(ctx, r)); err != nil {
 		return nil, err
 	}
 

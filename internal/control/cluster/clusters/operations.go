@@ -69,7 +69,7 @@ func (s *Service) CreateAs(
 		append([]string{stepReserve, stepCreateVMs}, k.Steps(cl)...)...)
 	task.ProjectID, task.TenantID = p.ID, p.TenantID
 	tasks.SetStep(task, stepReserve, model.TaskCompleted, r.Cost().String(), nil, s.Now())
-	warnings = slices.Concat(warnings, s.Planner().BackupWarnings(k, cl), r.NetworkWarnings())
+	warnings = slices.Concat(warnings, s.Planner().BackupWarnings(k, cl), admission.NetworkWarnings(r))
 	cl.TaskID = task.ID
 	return task, r.Place(ctx, func(places []placement.Placement) error {
 		return s.UpdateLedgers(ctx, func(tx *store.Tx) error {

@@ -128,6 +128,7 @@ func (r *resize) setSteps(names ...string) {
 	r.task.Steps = r.NewTask(r.task.Operation, r.task.Entity, names...).Steps
 	if r.more != 0 {
 		r.task.Steps[0].Options = map[string]string{model.OptionChange: r.describe()}
+		r.task.Steps[0].Warnings = admission.PoolWarnings(r.Store, r.before, r.after.Pools)
 	}
 }
 

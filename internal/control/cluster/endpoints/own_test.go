@@ -53,6 +53,11 @@ func TestClusterWithTheUsersOwnEndpoint(t *testing.T) {
 		t.Errorf("got the event %+v, want the target with its health check", e)
 	}
 
+	pool := w.Finished(s.Pools.CreatePool(ctx, cl.ID, model.PoolCreateSpec{Name: "home", SubnetID: w.Subnet}))
+	if warnings := pool.Steps[0].Warnings; len(warnings) != 1 || !strings.Contains(warnings[0].Message, "does not encrypt") {
+		t.Errorf("got the warnings %v for a pool, want one about the public network", warnings)
+	}
+
 	change := func(host string) (*model.Task, error) {
 		return s.Clusters.UpdateCluster(ctx, cl.ID, model.ClusterUpdateSpec{ClusterOptionChanges: model.ClusterOptionChanges{EndpointHost: &host}})
 	}
