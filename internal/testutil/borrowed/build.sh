@@ -11,11 +11,10 @@ depmod --basedir system "$version"
 
 mkdir files/bin files/modules
 find system -type f -name busybox -path '*bin/*' -exec cp {} files/bin \;
-# The emulated processor does not have the instruction PCLMUL, so its modules would not load.
 modprobe --dirname system --set-version "$version" --show-depends --all \
 	virtio_pci virtio_blk virtio_net virtio_console 9pnet_virtio 9p vfio_iommu_type1 vfio_pci bridge tun \
 	efivarfs megaraid_sas nls_ascii nls_cp437 nls_utf8 raid1 sd_mod vfat virtio_scsi |
-	awk '$1 == "insmod" && $2 !~ /pclmul/ && !seen[$2]++ { print $2 }' | while read -r module; do
+	awk '$1 == "insmod" && !seen[$2]++ { print $2 }' | while read -r module; do
 	cp "$module" files/modules
 	basename "$module" >>files/modules/order
 done

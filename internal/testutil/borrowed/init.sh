@@ -3,7 +3,8 @@
 # The first process of the VM. It mounts the real machine's files, and runs main.sh among them.
 set -eu
 /bin/busybox --install -s /bin
-while read -r module; do insmod "/modules/$module"; done </modules/order
+# Some modules need UEFI, or instructions that the emulated processor does not have.
+while read -r module; do insmod "/modules/$module" || true; done </modules/order
 
 ip link set lo up
 ip link set eth0 up
