@@ -126,6 +126,15 @@ func (l *Lab) StartPleiad(t *testing.T, ip string) {
 		pleiad -n project set web`, address)
 }
 
+// AwaitAgent waits until the agent of a node has registered, and shows an address in a shell.
+func (l *Lab) AwaitAgent(t *testing.T, node, address string) {
+	t.Helper()
+	Await(t, "the agent to register", 15*time.Minute, func() bool { return strings.Contains(l.Shell(t, "cat pleiad.log"), "node registered") })
+	Await(t, "the agent to answer", 15*time.Minute, func() bool {
+		return strings.Contains(l.Shell(t, "pleiad -n node shell $1 -- ip -brief address </dev/null || true", node), address)
+	})
+}
+
 // CreateBridge creates a bridge with a tap device for one emulated machine, whose packets stay on it.
 func CreateBridge(t *testing.T, bridge, tap, prefix string) {
 	t.Helper()
