@@ -73,7 +73,7 @@ type Cluster struct {
 	UpgradeWindow string `json:"upgradeWindow,omitempty"`
 	// List of the only ones that may connect, such as 10.1.0.0/16,cluster:web,vm:jump, or none.
 	AllowedSources string `json:"allowedSources,omitempty"`
-	// Your own DNS name or load balancer, in place of a floating address. Only a new cluster can switch to one.
+	// Host to which clients connect in place of a floating address: your own DNS name or load balancer. Only a new cluster can switch to one.
 	EndpointHost string `json:"endpointHost,omitempty"`
 	// Refuse to delete the cluster.
 	DeletionProtection bool `json:"deletionProtection,omitempty"`

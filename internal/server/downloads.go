@@ -114,7 +114,8 @@ func (d *downloads) open(name string) (*os.File, error) {
 func (d *downloads) before(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, below := strings.CutPrefix(r.URL.Path, downloadsPath)
-		known := name == downloadsIndex || slices.ContainsFunc(slices.Concat(d.Files, d.Machines), func(f download) bool { return f.Name == name })
+		isAsked := func(f download) bool { return f.Name == name }
+		known := name == downloadsIndex || slices.ContainsFunc(d.Files, isAsked) || slices.ContainsFunc(d.Machines, isAsked)
 		reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 		if !below || !known || !reads {
 			next.ServeHTTP(w, r)

@@ -127,8 +127,9 @@ func (l *site) mirrorDisks(t *testing.T) {
 	unlocked(t, func() error { return nodes.SetRAIDConfig(t.Context(), l.admin, metal, mirror).ExtractErr() })
 
 	steps := []nodes.CleanStep{{Interface: nodes.InterfaceRAID, Step: "create_configuration"}}
+	cleaning := nodes.ProvisionStateOpts{Target: nodes.TargetClean, CleanSteps: steps}
 	unlocked(t, func() error {
-		return nodes.ChangeProvisionState(t.Context(), l.admin, metal, nodes.ProvisionStateOpts{Target: nodes.TargetClean, CleanSteps: steps}).Err
+		return nodes.ChangeProvisionState(t.Context(), l.admin, metal, cleaning).Err
 	})
 	l.awaitState(t, metal, nodes.Manageable, 20*time.Minute)
 

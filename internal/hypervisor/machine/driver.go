@@ -121,7 +121,9 @@ func (d *driver) Facts(ctx context.Context) (model.HostFacts, error) {
 		Datastores:  []model.HostDatastore{{Name: link.Datastore, Type: "directory", Capacity: m.Resources.Disk, Free: min(max(s.FreeDisk, 0), m.Resources.Disk)}},
 		Unsupported: slices.Clone(unsupported),
 	}
-	hasSegment := slices.ContainsFunc(m.Interfaces, func(n model.MachineInterface) bool { return n.MAC != "" && !strings.HasSuffix(n.Address, "/32") })
+	hasSegment := slices.ContainsFunc(m.Interfaces, func(n model.MachineInterface) bool {
+		return n.MAC != "" && !strings.HasSuffix(n.Address, "/32")
+	})
 	if d.floating == "false" || d.floating == "" && !hasSegment {
 		f.Unsupported = append(f.Unsupported, model.CapabilityFloatingAddresses)
 	}

@@ -58,7 +58,7 @@ func (p *planner) plan(n *node) {
 	switch {
 	case p.mayLeave(n):
 		if r.Group == model.GroupControlPlane {
-			out.Steps = p.Release(n)
+			out.Steps = lifecycle.Release(p.Cluster, n)
 		}
 		out.Steps = append(out.Steps, n.Once(r.leaveStep(in)))
 	case !n.Wanted && !p.founds(n) && !n.ToldTo(stepJoin) && n != p.groupOf(n).Leader: // it was never part of the cluster
@@ -156,7 +156,7 @@ func (p *planner) addressSteps(n *node, r *role, in scope) []plan.Step {
 	case r.Group != model.GroupControlPlane || !n.Up || p.awaitsData():
 		return nil
 	case slices.Contains(p.leaving, n) && p.drained(n): // until then it may be the only one that can take writes
-		return p.Release(n)
+		return lifecycle.Release(p.Cluster, n)
 	case !p.Holders().Admits(&n.State, p.endpoint):
 		return nil
 	}

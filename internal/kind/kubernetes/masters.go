@@ -30,7 +30,7 @@ func (p *masterPlanner) setPlans() {
 	leaving := p.Leaving(p.Control)
 	for _, n := range p.Control.Nodes {
 		if released(n) || n.Up && slices.Contains(leaving, n) || n.Unsettled {
-			n.SetPlan(plan.Plan{NodeID: n.Node.VM.ID, Steps: p.Release(n)})
+			n.SetPlan(plan.Plan{NodeID: n.Node.VM.ID, Steps: lifecycle.Release(p.Cluster, n)})
 		} else {
 			n.SetPlan(p.planOf(n, n == next, leaving))
 		}

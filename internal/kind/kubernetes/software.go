@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"net"
 	"slices"
 
 	"github.com/pleiad/pleiad/internal/kind"
@@ -30,7 +29,7 @@ func (s software) Traits() lifecycle.Traits {
 	return lifecycle.Traits{
 		ControlRole: RoleMaster, ServiceRole: RoleEtcd, Stateless: hasEtcdNodes(s.view.Cluster), EverUp: s.everUp(), Restorable: true,
 		ListsWorkloads: true,
-		Endpoint:       "https://" + net.JoinHostPort(s.view.Host(), kubesettings.APIPort), Port: apiPort, Removal: opRemove,
+		Endpoint:       "https://" + s.view.Host() + ":" + kubesettings.APIPort, Port: apiPort, Removal: opRemove,
 		ControlNode: "control plane node", Quorum: "etcd", Force: "ignores disruption budgets and finalizers",
 	}
 }

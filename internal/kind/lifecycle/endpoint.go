@@ -111,7 +111,7 @@ func (c ownEndpoint) lingers(n *Node) bool {
 }
 
 // Release returns the steps with which a control plane node stops serving the endpoint.
-func (c *Cluster) Release(n *Node) []plan.Step {
+func Release(c *Cluster, n *Node) []plan.Step {
 	if (ownEndpoint{c}).lingers(n) {
 		return floating.ReleaseSlowly()
 	}

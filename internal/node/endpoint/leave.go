@@ -38,11 +38,11 @@ func (n Node) CheckLeft(ctx context.Context) error {
 
 	resolved, _ := net.DefaultResolver.LookupNetIP(ctx, "ip4", e.Host)
 	if slices.ContainsFunc(resolved, func(a netip.Addr) bool { return a.Unmap() == e.Own }) {
-		return fmt.Errorf("%s still resolves to %s; point it to the targets that serve, which 'pleiad cluster show' lists", e.Host, e.Own)
+		return fmt.Errorf("%s still resolves to %s; point it to the targets that serve, which 'pleiad cluster show CLUSTER' lists", e.Host, e.Own)
 	}
 
 	if address := net.JoinHostPort(e.Host, strconv.Itoa(e.Port)); turnsAway(ctx, address) {
-		return fmt.Errorf("nothing serves at %s without %s; give it the targets that 'pleiad cluster show' lists", address, e.Own)
+		return fmt.Errorf("nothing serves at %s without %s; give it the targets that 'pleiad cluster show CLUSTER' lists", address, e.Own)
 	}
 
 	return nil

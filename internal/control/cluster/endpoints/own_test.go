@@ -31,7 +31,8 @@ func TestClusterWithTheUsersOwnEndpoint(t *testing.T) {
 	}))
 	for host, want := range map[string]string{"": "--endpoint-host", "https://k8s.example": "without a scheme", "k8s.example:6443": "or a port"} {
 		spec.EndpointHost = host
-		if _, err := s.Clusters.CreateCluster(ctx, w.Project, spec); err == nil || !strings.Contains(err.Error()+model.AsError(err).Action, want) {
+		_, err := s.Clusters.CreateCluster(ctx, w.Project, spec)
+		if err == nil || !strings.Contains(err.Error()+model.AsError(err).Action, want) {
 			t.Errorf("%q: got error %v, want %q in it", host, err, want)
 		}
 	}
@@ -59,7 +60,9 @@ func TestClusterWithTheUsersOwnEndpoint(t *testing.T) {
 	}
 
 	change := func(host string) (*model.Task, error) {
-		return s.Clusters.UpdateCluster(ctx, cl.ID, model.ClusterUpdateSpec{ClusterOptionChanges: model.ClusterOptionChanges{EndpointHost: &host}})
+		var update model.ClusterUpdateSpec
+		update.EndpointHost = &host
+		return s.Clusters.UpdateCluster(ctx, cl.ID, update)
 	}
 	_, err = change("")
 	controltest.Refused(t, err, model.CodeUnsupported)

@@ -23,7 +23,7 @@ func (s *Service) checkSpec(spec model.JoinTokenSpec) error {
 	switch {
 	case len(spec.Labels) > 0 && !spec.Approve:
 		return model.Errorf(model.CodeInvalidEntity, "labels: only a machine that is approved has labels").
-			WithAction("add --approve, or give the labels to 'pleiad machine approve'")
+			WithAction("add --approve, or give the labels to 'pleiad machine approve MACHINE'")
 	case spec.UserData && len(s.Packages) == 0:
 		return model.Errorf(model.CodeUnsupported, "userData: this server does not have the package pleiad-machine among its downloads").
 			WithAction("install the server from a release's package or archive, or put pleiad-machine into your VMs' image")
