@@ -281,10 +281,10 @@ WITH_MACHINE_PACKAGE = rm -rf bin/machines/$(PART) && \
 ROUTED_INGRESS := $(findstring Ingress,$(or $(RUN),Ingress))
 .PHONY: test-routed
 test-routed: E2E_IMAGE = $(if $(ROUTED_INGRESS),$(IMAGE),$(CORE_IMAGE))
-test-routed: $(if $(ROUTED_INGRESS),image,core-image) ## run clusters behind a load balancer, on machines that have only a /32
+test-routed: $(if $(ROUTED_INGRESS),image,core-image) ## run clusters behind a load balancer or a name, on machines that have only a /32
 	@hack/install run lxd test release haproxy psql
-	$(call kind_images,kinds/postgresql)
-	$(WITH_MACHINE_PACKAGE) $(E2E) -run '$(or $(RUN),TestRouted)'
+	$(call kind_images,$(KINDS))
+	$(WITH_MACHINE_PACKAGE) $(E2E) -run '$(or $(RUN),TestRouted)' -kinds '$(abspath $(KINDS))'
 
 .PHONY: test-kind-image
 test-kind-image: ## build an image from a folder with a signed repository, and look into it

@@ -544,14 +544,26 @@ targets:
       - {name: vm, minutes: 15, paths: nodeimage/kubernetes/files, with: {RUN: TestOwnVM}}
 
   - target: test-routed
-    shows: on machines with a /32 behind a router, three voters behind HAProxy outlast the replacement of all and the loss of one; ingress at a worker's address
+    shows: on machines with a /32 behind a router, three voters behind HAProxy outlast the replacement of all and the loss of one; ingress at a worker's address; other folders behind a name
     protects: platforms
     days: 30
     paths: internal/node/endpoint/ internal/kind/{floating/,lifecycle/endpoint} test/e2e/routed_
     parts:
-      - {name: postgresql, minutes: 15, paths: kinds/postgresql/, with: {RUN: TestRoutedPostgreSQL}}
-      - {name: kubernetes, minutes: 15, with: {RUN: TestRoutedKubernetes}}
-      - {name: ingress, minutes: 8, paths: nodeimage/kubernetes/addons/ingress/, with: {RUN: TestRoutedIngress}}
+      - {name: postgresql, minutes: 15, paths: kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: TestRoutedPostgreSQL}}
+      - {name: kubernetes, minutes: 15, with: {KINDS: "", RUN: TestRoutedKubernetes}}
+      - {name: ingress, minutes: 8, paths: nodeimage/kubernetes/addons/ingress/, with: {KINDS: "", RUN: TestRoutedIngress}}
+      - name: swarm-valkey
+        minutes: 15
+        paths: kinds/{swarm,valkey}/ test/e2e/routedkinds_
+        with: {KINDS: kinds/swarm kinds/valkey, RUN: TestRoutedKinds}
+      - name: nomad-spark
+        minutes: 15
+        paths: kinds/{nomad,spark}/ test/e2e/routedkinds_
+        with: {KINDS: kinds/nomad kinds/spark, RUN: TestRoutedKinds}
+      - name: examples
+        minutes: 15
+        paths: examples/*/ test/e2e/routedkinds_
+        with: {KINDS: examples/rabbitmq examples/zookeeper, RUN: TestRoutedKinds}
 
   - target: test-host
     shows: on an emulated Debian 13 with AppArmor and control groups v2, Incus and LXD run the package's clusters and the devbox, also after a reboot

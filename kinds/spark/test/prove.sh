@@ -14,7 +14,8 @@ replaced) want=1 ;;
 *) exit 0 ;;
 esac
 
-SPARK_LOCAL_IP=$(ip -json route get "$endpoint" | jq -r '.[0].prefsrc')
+address=$(getent ahostsv4 "$endpoint" | awk '{ print $1; exit }')
+SPARK_LOCAL_IP=$(ip -json route get "$address" | jq -r '.[0].prefsrc')
 export SPARK_LOCAL_IP SPARK_HOME=/opt/spark
 cd "$(mktemp -d)"
 
