@@ -81,7 +81,7 @@ func whyApart(r *Request, s *model.Subnet) string {
 		switch {
 		case one.HostID != "":
 			return "Pleiad has created the network of " + one.Name + ", which is closed to other subnets"
-		case one.Gateway == "" && s.CIDR != r.subnet.CIDR:
+		case !hasWayOut(one) && s.CIDR != r.subnet.CIDR:
 			return one.Name + " has no gateway"
 		}
 	}
@@ -95,6 +95,16 @@ func whyApart(r *Request, s *model.Subnet) string {
 		}
 	}
 	return ""
+}
+
+// hasWayOut reports whether a subnet's nodes have a route to others. Those on own machines keep the machine's routes.
+func hasWayOut(s *model.Subnet) bool {
+	isOfHypervisor := func(portGroup string) bool {
+		_, err := netip.ParsePrefix(portGroup)
+		return err != nil
+	}
+
+	return s.Gateway != "" || !slices.ContainsFunc(s.PortGroups.Names, isOfHypervisor)
 }
 
 // sameNetwork reports whether two subnets are ranges of one network.

@@ -27,7 +27,7 @@ func TestClusterWithTheUsersOwnEndpoint(t *testing.T) {
 
 	spec := controltest.ClusterSpec("demo", 1)
 	spec.SubnetID = w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{
-		Name: "public", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "203.0.113.0/24",
+		Name: "public", PortGroups: model.PortGroups{Names: []string{"vmnet"}}, CIDR: "203.0.113.0/24", Gateway: "203.0.113.1",
 	}))
 	for host, want := range map[string]string{"": "--endpoint-host", "https://k8s.example": "without a scheme", "k8s.example:6443": "or a port"} {
 		spec.EndpointHost = host

@@ -18,7 +18,12 @@ func eachPart(path string, v reflect.Value, visit func(path string, v reflect.Va
 	case reflect.Slice:
 		visit(path, v)
 		eachPart(path+"[0]", v.Index(0), visit)
-	case reflect.String, reflect.Map, reflect.Pointer:
+	case reflect.Pointer:
+		if v.IsNil() {
+			v.Set(reflect.New(v.Type().Elem()))
+		}
+		eachPart(path, v.Elem(), visit)
+	case reflect.String, reflect.Map:
 		visit(path, v)
 	}
 }
