@@ -65,7 +65,7 @@ func TestClusterWithTheUsersOwnEndpoint(t *testing.T) {
 		return s.Clusters.UpdateCluster(ctx, cl.ID, update)
 	}
 	_, err = change("")
-	controltest.Refused(t, err, model.CodeUnsupported)
+	_ = controltest.Refused(t, err, model.CodeUnsupported)
 	w.Done(change("198.51.100.1"))
 	controltest.Await(w, store.Clusters, "the new endpoint", func() bool {
 		now, err := store.Clusters.Get(w.Store, cl.ID)
