@@ -70,7 +70,7 @@ func TestAgentWithoutGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, tt := range []struct{ release, goVersion, want string }{
-		{"v2", "", packaged}, {"v2", "go1.26.1", packaged}, {"v3", "", program}, {"v3", "go1.19.8", program}, {"v3", "go1.26.1", ""},
+		{"v2", "", packaged}, {"v2", "go1.27.1", packaged}, {"v3", "", program}, {"v3", "go1.19.8", program}, {"v3", "go1.27.1", ""},
 	} {
 		b := &builder{arch: runtime.GOARCH, goVersion: tt.goVersion, options: Options{AgentVersion: tt.release}}
 		if err := b.findAgent(t.Context(), program); err != nil || b.agentFile != tt.want {

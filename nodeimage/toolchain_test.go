@@ -54,7 +54,7 @@ func TestChoiceOfTheToolchain(t *testing.T) {
 	check(t, err)
 
 	const goProgram = `#!/bin/sh
-[ "$1" != env ] || { echo go1.26.1; exit; }
+[ "$1" != env ] || { echo go1.27.1; exit; }
 [ -z "$OFFLINE" ] || { echo "toolchain not available" >&2; exit 1; }
 `
 	bin := t.TempDir()
@@ -64,8 +64,8 @@ func TestChoiceOfTheToolchain(t *testing.T) {
 	for _, c := range []struct{ variable, offline, version, setting string }{
 		{"", "", pinned, pinned + "+auto"},
 		{"local", "", pinned, pinned + "+auto"},
-		{"go1.27.5+auto", "", "go1.27.5", "go1.27.5+auto"},
-		{"auto", "yes", "go1.26.1", "local"},
+		{"go1.28.2+auto", "", "go1.28.2", "go1.28.2+auto"},
+		{"auto", "yes", "go1.27.1", "local"},
 	} {
 		t.Setenv("GOTOOLCHAIN", c.variable)
 		t.Setenv("OFFLINE", c.offline)

@@ -108,10 +108,10 @@ func neededTools(native bool, formats []string) []tool {
 }
 
 const (
-	oldestGo = "go1.26"
+	oldestGo = "go1.27"
 	// switchingGo is the first release that downloads a newer one by itself.
 	switchingGo = "go1.21"
-	installGo   = "install Go 1.26 or newer (https://go.dev/dl/)"
+	installGo   = "install Go 1.27 or newer (https://go.dev/dl/)"
 )
 
 // installedGo returns the version of this machine's Go, or "".

@@ -17,7 +17,7 @@ type Encrypted struct {
 }
 
 func (e Encrypted) config() sio.Config {
-	return sio.Config{MinVersion: sio.Version20, CipherSuites: []byte{sio.AES_256_GCM}, Key: e.Key}
+	return sio.Config{MinVersion: sio.Version20, CipherSuites: []byte{sio.AES_GCM}, Key: e.Key}
 }
 
 // Put stores r up to its end.

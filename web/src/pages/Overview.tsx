@@ -18,7 +18,7 @@ import { Table } from "../ui/Table";
 import { clusterSection } from "./clusters/Clusters";
 import { createClusterAction } from "./clusters/Create";
 import { diskSection } from "./Disks";
-import { HostMeters } from "./hosts/HostMap";
+import { HostMeters } from "./hosts/capacity";
 import { hostSection } from "./hosts/Hosts";
 import { replicaSection } from "./Replicas";
 import { SetupCard } from "./setup/Setup";

@@ -2,6 +2,7 @@
 export { AuditEntryPage, AuditLog } from "./Audit";
 export { default as FlavorForm } from "./FlavorForm";
 export { default as HostForm } from "./hosts/HostForm";
+export { HostMap } from "./hosts/HostMap";
 export { CheckHost } from "./hosts/Check";
 export { default as Machines } from "./hosts/Machines";
 export { default as Settings } from "./settings/Settings";

@@ -8,6 +8,7 @@ export const AuditEntryPage = lazy(async () => ({ default: (await load()).AuditE
 export const AuditLog = lazy(async () => ({ default: (await load()).AuditLog }));
 export const FlavorForm = lazy(async () => ({ default: (await load()).FlavorForm }));
 export const HostForm = lazy(async () => ({ default: (await load()).HostForm }));
+export const HostMap = lazy(async () => ({ default: (await load()).HostMap }));
 export const CheckHost = lazy(async () => ({ default: (await load()).CheckHost }));
 export const Machines = lazy(async () => ({ default: (await load()).Machines }));
 export const Settings = lazy(async () => ({ default: (await load()).Settings }));

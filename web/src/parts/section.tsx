@@ -113,7 +113,7 @@ export function detail<T extends Stored>(
   get?: (object: Stored) => Promise<{ data?: T }>,
 ) {
   return ({ id }: { id: string }) => {
-    const lastName = useRef<string>();
+    const lastName = useRef<string>(undefined);
     const waiting = !collection.synced && !collection.get(id);
     const early = useAsync(async () => (waiting ? get?.({ id }) : undefined), [id]).value?.data;
     const object = waiting && early ? collection.toLive(early) : collection.get(id);

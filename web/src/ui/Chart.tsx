@@ -23,7 +23,7 @@ const powersOfTwo = Array.from({ length: 52 }, (_, i) => 2 ** i);
 export default function Chart(props: Props) {
   const { label, limit, times, values, format } = props;
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   const [cursor, setCursor] = useState(-1);
 
   useLayoutEffect(() => {

@@ -1,5 +1,5 @@
 import { ChevronDown } from "lucide-preact";
-import type { ComponentChildren, ComponentProps, RenderableProps } from "preact";
+import type { ComponentChildren, ComponentProps, LooseInputHTMLAttributes, RenderableProps } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { problemOf, type Problem } from "../api/client";
 
@@ -51,7 +51,8 @@ function Field({ id, label, hint, error, children }: RenderableProps<FieldProps 
   );
 }
 
-interface InputProps extends FieldProps, ComponentProps<"input"> {
+interface InputProps extends FieldProps, LooseInputHTMLAttributes {
+  list?: string;
   /** What a valid value looks like. It replaces the hint while the value is invalid. */
   rule?: string;
   /** Returns why a value is invalid, or "". It adds to the browser's own checks. */
@@ -88,7 +89,7 @@ export function Input({ label, hint, error, rule, check, onValue, ...rest }: Inp
         aria-invalid={invalid || Boolean(error)}
         onInput={onInput}
         onInvalid={() => setInvalid(true)}
-        {...rest}
+        {...(rest as ComponentProps<"input">)}
       />
     </Field>
   );
@@ -200,7 +201,7 @@ export function Checkbox({
   hint,
   error,
   ...rest
-}: Omit<FieldProps, "onValue"> & ComponentProps<"input">) {
+}: Omit<FieldProps, "onValue"> & Omit<LooseInputHTMLAttributes, "type" | "role">) {
   return (
     <label class="checkbox">
       <input type="checkbox" {...rest} />

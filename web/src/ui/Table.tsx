@@ -152,7 +152,7 @@ function Body<T extends { id: string }>({ rows, columns }: Pick<Props<T>, "rows"
 
   const count = Math.ceil(Math.max(innerHeight, screen.height) / rowHeight) + 2 * spareRows;
   const first = Math.max(0, Math.min(rowsAbove - spareRows, rows.length - count));
-  const gap = (n: number) => n > 0 && <tr aria-hidden style={{ height: n * rowHeight }} />;
+  const gap = (n: number) => n > 0 && <tr aria-hidden style={{ height: `${n * rowHeight}px` }} />;
   return (
     <tbody ref={body} onKeyDown={moveFocus}>
       {gap(first)}

@@ -180,7 +180,7 @@ const nodeColumns: Column<VM>[] = [
 export function CurrentTask({ cluster }: { cluster: Cluster }) {
   const all = useTasks(cluster.id);
   const running = cluster.taskId ?? all.find(isOpen)?.id;
-  const watchedCluster = useRef<string>();
+  const watchedCluster = useRef<string>(undefined);
   if (running) watchedCluster.current = cluster.id;
   // The newest task may have started and ended between two updates of the page.
   const shown = running ?? (watchedCluster.current === cluster.id ? all[0]?.id : undefined);

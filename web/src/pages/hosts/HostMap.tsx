@@ -1,32 +1,22 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import {
-  hosts,
-  projectName,
-  tenantOf,
-  tenants,
-  vms,
-  vmsOn,
-  zones,
-  type Host,
-  type Tenant,
-} from "../../api/store";
-import { bytes, cpus, number, term } from "../../format";
-import { groupBy, search, sortBy, sum } from "../../lists";
+import { hosts, projectName, tenantOf, tenants, vms, vmsOn, type Host, type Tenant } from "../../api/store";
+import { number, term } from "../../format";
+import { groupBy, search, sortBy } from "../../lists";
 import { linkTo } from "../../parts/links";
 import { drainOf, hostState, vmState } from "../../parts/states";
 import { param } from "../../router";
 import { t } from "../../text";
 import { Actions } from "../../ui/Actions";
-import { Meter, MeterLegend } from "../../ui/Meter";
+import { MeterLegend } from "../../ui/Meter";
 import { Empty } from "../../ui/Page";
 import { Status, toneOf } from "../../ui/Status";
 import { FilterInput } from "../../ui/Table";
 import { drainActions, DrainBlockers } from "./actions";
+import { HostMeters } from "./capacity";
+import { zoneOf } from "./zone";
 
 const maxMachines = 36; // squares on one host's tile
 const seriesColors = 8; // see style.css
-
-export const zoneOf = (host: Host) => zones.get(host.availabilityZone)?.name ?? t.host.noZone;
 
 function colorOf(tenant?: Tenant) {
   return {
@@ -129,45 +119,6 @@ function Machines({ host }: { host: Host }) {
         </ul>
         <Actions actions={drainActions(host).map((action) => ({ ...action, variant: "quiet" }))} />
       </div>
-    </>
-  );
-}
-
-const resources = [
-  ["milliCpu", t.field.cpu, cpus],
-  ["memory", t.field.memory, bytes],
-  ["disk", t.field.disk, bytes],
-] as const;
-
-/** reservable returns how much of a resource VMs can reserve. Only CPUs are overcommitted. */
-export function reservable(host: Host, key: (typeof resources)[number][0]): number {
-  return (host.facts?.capacity[key] ?? 0) * (key === "milliCpu" ? (host.effectiveCpuOvercommit ?? 1) : 1);
-}
-
-/** HostMeters adds up what hosts use now, and what their VMs have reserved beyond that. */
-export function HostMeters({ of }: { of: Host[] }) {
-  return (
-    <>
-      {resources.map(([key, label, format]) => {
-        const used = sum(of, (host) => host.live.load?.[key] ?? 0);
-        const reserved = sum(of, (host) => host.live.reserved?.[key] ?? 0);
-        const physical = sum(of, (host) => host.facts?.capacity[key] ?? 0);
-        const limit = sum(of, (host) => reservable(host, key));
-        return (
-          <Meter
-            key={key}
-            label={label}
-            format={format}
-            limit={limit}
-            used={used}
-            extra={Math.max(reserved - used, 0)}
-            figure={t.host.reserved(t.outOf(format(reserved), format(limit)))}
-            caption={t.host.inUse(
-              limit === physical ? format(used) : t.outOf(format(used), format(physical)),
-            )}
-          />
-        );
-      })}
     </>
   );
 }

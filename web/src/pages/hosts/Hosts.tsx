@@ -22,8 +22,9 @@ import { pairsText } from "../clusters/marks";
 import { vmSection } from "../vms/VMs";
 import { drainActions, DrainBlockers, suspendAction } from "./actions";
 import { settingActions, upkeepActions } from "./changes";
-import { HostMap, HostMeters, zoneOf } from "./HostMap";
-import { Machines } from "../later";
+import { HostMeters } from "./capacity";
+import { zoneOf } from "./zone";
+import { HostMap, Machines } from "../later";
 import { limitFacts } from "./limits";
 
 const addHostAction = (): Action => ({

@@ -9,7 +9,7 @@ import { t } from "../../text";
 import { Select, type Values } from "../../ui/Form";
 import { InlineForm } from "../../ui/InlineForm";
 import { toastError } from "../../ui/toast";
-import { reservable } from "../hosts/HostMap";
+import { reservable } from "../hosts/capacity";
 import { enableWith } from "../settings/ClusterTypes";
 import { createSubnet, SubnetFields } from "../subnets/forms";
 import { createTenant, LimitFields } from "../tenancy/limits";
