@@ -227,8 +227,8 @@ func (r rented) live(t *testing.T, k routedKind) {
 
 // TestRoutedIngress reaches an application at a worker's own address.
 func TestRoutedIngress(t *testing.T) {
-	r := newRented(t, 2)
-	r.run(t, 15*time.Minute, "cluster", "create", "demo", "--type", "kubernetes", "-c", "1", "-v", "small", "--subnet-id", "rented",
+	r := newRented(t, 3)
+	r.run(t, 15*time.Minute, "cluster", "create", "demo", "--type", "kubernetes", "-c", "2", "-v", "small", "--subnet-id", "rented",
 		"--endpoint-host", r.router, "--add-on", "ingress")
 	r.startBalancer(t, "6443")
 	r.followTargets(t)
@@ -247,5 +247,5 @@ func TestRoutedIngress(t *testing.T) {
 		}
 		return answer.Body.Close() == nil && answer.StatusCode == http.StatusOK, answer.Status
 	})
-	r.awaitHealthy(t, "demo", 2)
+	r.awaitHealthy(t, "demo", 3)
 }
