@@ -49,7 +49,7 @@ func TestCommandsReference(t *testing.T) {
 		}
 		manual.CheckReference(t, page, title, body)
 	}
-	index += "\n## Global flags\n\n" + textBlock(root.LocalFlags().FlagUsagesWrapped(100))
+	index += "\n## Global flags\n\n" + textBlock(cli.DescribeFlags(root.LocalFlags()))
 	for _, c := range root.Commands() {
 		if c.IsAdditionalHelpTopicCommand() {
 			index += "\n## " + c.Short + "\n\n" + textBlock(c.Long)
@@ -69,8 +69,8 @@ func describeCommands(top *cobra.Command) string {
 			table += manual.Row("`"+strings.TrimSuffix(c.UseLine(), " [flags]")+"`", c.Short)
 		}
 		// Cobra's texts about completion are manuals of their own.
-		if text := strings.TrimSpace(c.Long + "\n\n" + flags.FlagUsagesWrapped(100)); text != "" && top.Name() != "completion" {
-			details += "\n### " + c.CommandPath() + "\n\n" + textBlock(cmp.Or(c.Long, c.Short)+"\n\n"+flags.FlagUsagesWrapped(100))
+		if text := strings.TrimSpace(c.Long + "\n\n" + cli.DescribeFlags(flags)); text != "" && top.Name() != "completion" {
+			details += "\n### " + c.CommandPath() + "\n\n" + textBlock(cmp.Or(c.Long, c.Short)+"\n\n"+cli.DescribeFlags(flags))
 		}
 		for _, child := range c.Commands() {
 			if child.IsAvailableCommand() {

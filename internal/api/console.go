@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"reflect"
 	"strings"
@@ -35,9 +36,14 @@ const (
 
 // TerminalQuery is the part of a request that all consoles have. Huma reads only exported types.
 type TerminalQuery struct {
-	Cols    uint16 `query:"cols" default:"80" minimum:"1"`
-	Rows    uint16 `query:"rows" default:"24" minimum:"1"`
+	Cols    int32  `query:"cols" default:"80" minimum:"1"`
+	Rows    int32  `query:"rows" default:"24" minimum:"1"`
 	Upgrade string `header:"Upgrade"`
+}
+
+// size is at most what a terminal can have.
+func (q TerminalQuery) size() model.ConsoleSize {
+	return model.ConsoleSize{Cols: uint16(min(q.Cols, math.MaxUint16)), Rows: uint16(min(q.Rows, math.MaxUint16))}
 }
 
 // consoleInput is the input of a VM's console.
@@ -82,7 +88,7 @@ func openConsole(ctx context.Context, s *server, q TerminalQuery, closing string
 	return &stream{func(c huma.Context) {
 		r, w := humago.Unwrap(c)
 		if conn, err := websocket.Accept(w, r, nil); err == nil { // otherwise Accept has answered
-			(&console{server: s, request: r, conn: conn, size: model.ConsoleSize{Cols: q.Cols, Rows: q.Rows}}).serve(ctx, closing, attach)
+			(&console{server: s, request: r, conn: conn, size: q.size()}).serve(ctx, closing, attach)
 		}
 	}}, nil
 }

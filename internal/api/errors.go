@@ -148,16 +148,16 @@ func violation(d *huma.ErrorDetail) string {
 	if secretFields[path[strings.LastIndexByte(path, '.')+1:]] || slices.Contains(strings.Split(path, "."), "egress") {
 		return text // a value in the wrong field of egress can be a private key or the password of a proxy
 	}
+	if d.Value == nil { // huma also leaves out values above a kilobyte
+		return text
+	}
 	if strings.HasPrefix(d.Message, "must have at most") { // the length says more, and cannot disclose a secret
 		return text + " (was " + strconv.Itoa(lengthOf(d.Value)) + ")"
 	}
 	switch v := d.Value.(type) {
 	case string:
 		return text + " (was " + strconv.Quote(model.Clip(v)) + ")"
-	case bool, float64, nil:
-		if d.Value == nil && strings.HasPrefix(d.Message, ".") {
-			return text
-		}
+	case bool, float64:
 		b, err := json.Marshal(v)
 		if err != nil {
 			return text

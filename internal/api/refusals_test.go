@@ -37,7 +37,7 @@ func TestBadBodies(t *testing.T) {
 		{"invalid value", flavorPath, `{"name":"a","kind":"disk","cost":[{"key":"vm.cpu","value":1,"unit":"COUNT"}]}`,
 			model.CodeInvalidEntity, `kind must be one of vm, ephemeral-disk, persistent-disk (was "disk")`},
 		{"empty list", flavorPath, `{"name":"a","kind":"vm","cost":[]}`, model.CodeInvalidEntity, "cost must have at least 1 item"},
-		{"null instead of a list", flavorPath, `{"name":"a","kind":"vm","cost":null}`, model.CodeInvalidEntity, "cost must be a list (was null)"},
+		{"null instead of a list", flavorPath, `{"name":"a","kind":"vm","cost":null}`, model.CodeInvalidEntity, "cost must be a list"},
 		{"negative number", flavorPath, `{"name":"a","kind":"vm","cost":[{"key":"vm.cpu","value":-1,"unit":"COUNT"}]}`, model.CodeInvalidEntity, "cost[0].value must be at least 0 (was -1)"},
 		{"two violations", flavorPath, `{"kind":"disk","cost":[]}`, model.CodeInvalidEntity, `(was "disk"), name must be given`},
 		{"fraction", clusterPath, `{"name":"a","type":"KUBERNETES","workerCount":1.5}`, model.CodeInvalidEntity, "workerCount must be an integer (was 1.5)"},

@@ -71,7 +71,8 @@ func TestSizesAreEnforcedAndExplained(t *testing.T) {
 		{clusters, cluster + `"version":"` + strings.Repeat("名", 256) + `"}`, "version must have at most 255 characters (was 256)"},
 		{"/v1/clusters/cluster/pools", `{"name":"a","labels":{` + strings.Join(labels, ",") + `}}`, "labels must have at most 50 entries (was 51)"},
 		{"/v1/auth/tokens", `{"ttlSeconds":99999999999}`, "ttlSeconds must be at most 31622400 (was 99999999999)"},
-		{"/v1/webhooks", `{"name":"a","url":"https://example.com","secret":"` + long + `"}`, "secret must have at most 256 characters (was 70000)"},
+		{"/v1/webhooks", `{"name":"a","url":"https://example.com","secret":"` + long + `"}`, "secret must have at most 256 characters"},
+		{"/v1/webhooks", `{"name":"a","url":"https://example.com","secret":"` + long[:300] + `"}`, "secret must have at most 256 characters (was 300)"},
 	} {
 		if e := f.refused(f.do("POST", c.path, "admin", c.body), http.StatusBadRequest, model.CodeInvalidEntity); e.Message != c.want {
 			t.Errorf("got %q, want %q", e.Message, c.want)

@@ -107,6 +107,21 @@ func onlyGroups(c *cobra.Command) bool {
 	return !c.HasParent() || !c.LocalNonPersistentFlags().HasAvailableFlags() || c.Example == ""
 }
 
+// DescribeFlags returns the lines of help for flags.
+func DescribeFlags(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	shown.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		plain := *f
+		if f.Value.Type() == "bool" {
+			plain.Value = struct{ pflag.Value }{f.Value} // or pflag writes "[=true|false]" after each switch
+		}
+		shown.AddFlag(&plain)
+	})
+
+	return shown.FlagUsagesWrapped(helpWidth)
+}
+
 // printUsage prints everything in a command's help but its description.
 func printUsage(c *cobra.Command) error {
 	var b strings.Builder
@@ -138,7 +153,7 @@ func printUsage(c *cobra.Command) error {
 	list("Commands:", func(child *cobra.Command) bool { return child.GroupID == "" && child.IsAvailableCommand() })
 	list("Help topics:", (*cobra.Command).IsAdditionalHelpTopicCommand)
 	for _, s := range flagSections(c) {
-		fmt.Fprintf(&b, "\n%s:\n%s", s.heading, s.flags.FlagUsagesWrapped(helpWidth))
+		fmt.Fprintf(&b, "\n%s:\n%s", s.heading, DescribeFlags(s.flags))
 	}
 	if c.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\nUse \"%s COMMAND --help\" for more information about a command.\n", c.CommandPath())

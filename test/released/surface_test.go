@@ -3,6 +3,7 @@ package released
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -81,9 +82,16 @@ func (s surface) lostIn(later surface) surface {
 // that an addition can break.
 const limitsMark = " limits:"
 
+// etcdVersion matches the version of the embedded store, which is a value that releases may raise.
+var etcdVersion = regexp.MustCompile(`^\.components\[\]\.stats\.version "3\.\d+\.\d+"$`)
+
 // implies reports whether a program that relies on the fact before works with the fact now.
 // A line of output can gain columns at its end, and limits can become looser.
 func implies(now, before string) bool {
+	if etcdVersion.MatchString(before) {
+		return etcdVersion.MatchString(now)
+	}
+
 	input, old, limited := strings.Cut(before, limitsMark)
 	if !limited {
 		return now == before || strings.HasPrefix(now, before+"\t")

@@ -24,7 +24,19 @@ func parse(code string, bash bool) (*syntax.File, error) {
 	if bash {
 		language = syntax.LangBash
 	}
-	return syntax.NewParser(syntax.Variant(language), syntax.KeepComments(true)).Parse(strings.NewReader(code), "")
+	parser := syntax.NewParser(syntax.Variant(language), syntax.KeepComments(true))
+
+	for {
+		file, err := parser.Parse(strings.NewReader(code), "")
+		refusal, isRefused := errors.AsType[syntax.LangError](err)
+		at := refusal.Pos.Offset()
+		if !isRefused || !strings.HasPrefix(code[at:], "[[") {
+			return file, err
+		}
+
+		// To sh, "[[" is only a command, which may never run. Callers take words from their own code, by offset.
+		code = code[:at] + "__" + code[at+2:]
+	}
 }
 
 // each calls visit for the nodes of one type, in the order of the code.
