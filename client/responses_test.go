@@ -95,7 +95,10 @@ func TestListLinks(t *testing.T) {
 	if items, err := c.Tenants.List(t.Context()); err != nil || len(items) != 2 || items[1].ID != "b" {
 		t.Errorf("%v, %v", items, err)
 	}
-	for range Each[types.Tenant](t.Context(), c, "/v1/tenants", Filter{"name", "x"}) {
+	for _, err := range Each[types.Tenant](t.Context(), c, "/v1/tenants", Filter{"name", "x"}) {
+		if err != nil {
+			t.Error(err)
+		}
 		break // leaving an iteration early is allowed
 	}
 	for _, page = range []string{"/v1/tenants", "https://elsewhere.invalid/v1/tenants", "@elsewhere.invalid/"} {

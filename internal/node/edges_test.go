@@ -203,9 +203,9 @@ func TestConfigureNetwork(t *testing.T) {
 		t.Errorf("got commands %q, want 6 that start with %q", p.all(), want)
 	}
 	for path, want := range map[string]string{
-		"/etc/hostname":                            "n1\n",
-		"/proc/sys/kernel/hostname":                "n1\n",
-		"/etc/hosts":                               "127.0.0.1 localhost\n::1 ip6-localhost\n100.64.10.5 n1 # pleiad\n",
+		"/etc/hostname":             "n1\n",
+		"/proc/sys/kernel/hostname": "n1\n",
+		"/etc/hosts":                "127.0.0.1 localhost\n::1 ip6-localhost\n100.64.10.5 n1 # pleiad\n",
 		"/etc/systemd/network/05-pleiad-0.network": "[Match]\nMACAddress=00:16:3E:00:00:02\nKind=!bridge vlan bond macvlan ipvlan\n\n[Network]\nAddress=100.64.10.5/24\nGateway=100.64.10.1\nIPv6AcceptRA=no\nKeepConfiguration=static\nDNS=9.9.9.9\nDNS=1.1.1.1\n",
 		"/etc/systemd/network/05-pleiad-1.network": "[Network]\nDHCP=ipv4\n\n[DHCPv4]\nClientIdentifier=mac\nUseHostname=no\nUseGateway=no\n",
 		"/etc/systemd/network/05-pleiad-2.network": "Address=fd00::5/64\nIPv6AcceptRA=no\nKeepConfiguration=static\n",

@@ -50,9 +50,9 @@ func TestLoadNamesTheLine(t *testing.T) {
 		repository + "  key: other.asc": "5: repositories.0.key: the file other.asc does not exist",
 		repository + "  key: db":        "5: repositories.0.key: db is not a public OpenPGP key",
 
-		"repositories: [{url: 'https://me:secret@apt.example'}]":      "2: repositories.0.url: the address contains credentials",
-		"repositories: [{url: '[trusted=yes] https://apt.example'}]":  "2: repositories.0.url: want an address",
-		"repositories: [{suite: ./, components: [main]}]":             "2: repositories.0.components: a suite that ends in a slash",
+		"repositories: [{url: 'https://me:secret@apt.example'}]":     "2: repositories.0.url: the address contains credentials",
+		"repositories: [{url: '[trusted=yes] https://apt.example'}]": "2: repositories.0.url: want an address",
+		"repositories: [{suite: ./, components: [main]}]":            "2: repositories.0.components: a suite that ends in a slash",
 		"sources:\n- name: db":                                        "3: sources.0: the source has no file and no url",
 		"sources:\n- name: db\n  url: https://db.example":             "3: sources.0.sha256: got \"\"",
 		"sources:\n- name: db\n  file: db\n  sha256: '" + zeros + "'": "5: sources.0.sha256: db has the SHA-256 " + dbSum,
