@@ -160,14 +160,14 @@ func (c *kindClient) readAll(t *testing.T) {
 }
 
 // prove runs the kind's own checks for a stage of the test.
-func (c *kindClient) prove(t *testing.T, stage string) {
+func (c *kindClient) prove(t *testing.T, stage string, nodes int) {
 	t.Helper()
 	if !c.has("prove.sh") {
 		return
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer cancel()
-	if _, err := c.try(ctx, stage, "prove.sh"); err != nil {
+	if _, err := c.try(ctx, stage, "prove.sh", fmt.Sprint(nodes)); err != nil {
 		t.Fatal(err)
 	}
 }

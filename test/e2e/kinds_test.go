@@ -207,7 +207,7 @@ func (k *kindTrial) verify(t *testing.T, stage string, without ...string) {
 	k.b.awaitHealthy(t, k.name, nodes, without...)
 	k.client.readAll(t)
 	k.client.write(t, stage)
-	k.client.prove(t, stage)
+	k.client.prove(t, stage, nodes)
 }
 
 // renew waits until the certificates of a new cluster have expired. Repair must not have stepped in.

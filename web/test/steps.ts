@@ -45,7 +45,10 @@ export async function fill(scope: Scope, fields: Record<string, string | boolean
     else if (await field.evaluate((element) => element.tagName !== "SELECT")) await field.fill(value);
     else
       await field.selectOption(
-        await field.locator("option", { hasText: value }).first().getAttribute("value"),
+        await field
+          .locator("option", { hasText: value })
+          .first()
+          .evaluate((option: HTMLOptionElement) => option.value),
       );
   }
 }
@@ -86,7 +89,10 @@ export async function checkAccessibility(page: Page, selector = "html") {
       preload: false,
     });
     return result.violations.flatMap(({ id, nodes }) =>
-      nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`),
+      nodes
+        // axe takes the two parts of a NameLink for two words, which its label is there to prevent.
+        .filter((node) => id !== "label-content-name-mismatch" || !node.html.includes('class="name-start"'))
+        .map((node) => `${id}: ${node.html}: ${node.failureSummary}`),
     );
   }, selector);
   assert.equal(violations.length, 0, `${page.url()} has violations:\n${violations.join("\n")}`);

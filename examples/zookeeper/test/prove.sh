@@ -1,7 +1,7 @@
 #!/bin/sh
 # The ensemble has exactly the cluster's nodes, and a client with a wrong password is refused.
 set -e
-case $PLEIAD_TEST_STAGE in grown | recovered | rotated | upgraded) want=3 ;; *) want=1 ;; esac
+want=$1
 got=$(zk get /zookeeper/config | grep -c ':participant;')
 [ "$got" = "$want" ] || { echo "got $got voters, want $want" >&2; exit 1; }
 

@@ -24,8 +24,8 @@ export default [
 
       await page.evaluate(() => localStorage.setItem("theme", "dark"));
       await page.setViewportSize(narrow);
-      await link(page.getByRole("main"), "Valkey").click();
-      await title(page, "Valkey").waitFor();
+      await link(page.getByRole("main"), "Valkey (Redis)").click();
+      await title(page, "Valkey (Redis)").waitFor();
       await checkAccessibility(page);
       const look = await page.evaluate(() => [
         document.documentElement.style.colorScheme,
