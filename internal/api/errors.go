@@ -148,7 +148,7 @@ func violation(d *huma.ErrorDetail) string {
 	if secretFields[path[strings.LastIndexByte(path, '.')+1:]] || slices.Contains(strings.Split(path, "."), "egress") {
 		return text // a value in the wrong field of egress can be a private key or the password of a proxy
 	}
-	if d.Value == nil { // huma also leaves out values above a kilobyte
+	if d.Value == nil { // it was null, or above a kilobyte, which huma leaves out
 		return text
 	}
 	if strings.HasPrefix(d.Message, "must have at most") { // the length says more, and cannot disclose a secret
