@@ -66,6 +66,8 @@ func replayInKubernetes(t *testing.T, b *box) {
 	system("delete service kube-dns")
 	b.awaitHealthy(t, "demo", 2)
 
+	deleteDeadAPIService(t, b)
+
 	system("label namespace kube-system pod-security.kubernetes.io/enforce=restricted") // kubernetes/kubernetes#70952
 	b.run(t, 5*time.Minute, "cluster", "resize", "demo", "2")
 	runLookup(t, b, "demo", "demo-worker-1")
@@ -87,6 +89,27 @@ for i in $(seq 2 254); do
   [ -e "$lease" ] || { printf 'gone\r\neth0' >"$lease" && touch -d -1hour "$lease"; }
 done`
 )
+
+// deleteDeadAPIService replays kubernetes/kubernetes#75788, and follows the advice.
+func deleteDeadAPIService(t *testing.T, b *box) {
+	const dead = `{"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": {"name": "v1.shop.example"},
+	  "spec": {"group": "shop.example", "version": "v1", "groupPriorityMinimum": 100, "versionPriority": 100,
+	    "insecureSkipTLSVerify": true, "service": {"namespace": "default", "name": "gone"}}}`
+	must(b.tryKube(t, "demo", dead, "create", "-f", "-"))
+	b.kube(t, "demo", "create", "namespace", "shop")
+	b.kube(t, "demo", "delete", "namespace", "shop", "--wait=false")
+
+	awaitCondition(t, b, "demo", 2*time.Minute+noticeWithin, "ConfigurationSound", "False", "v1.shop.example")
+	b.kube(t, "demo", "get", "namespace", "shop")
+
+	advice := model.ConditionOf(get[model.Cluster](t, b, "cluster", "show", "demo").Conditions, "ConfigurationSound").Action
+	b.kube(t, "demo", strings.Fields(strings.Split(advice, "'")[1])[1:]...)
+	b.awaitHealthy(t, "demo", 2)
+	eventually(t, "the namespace is gone", 5*time.Minute, func() (bool, string) {
+		left := b.kube(t, "demo", "get", "namespace", "shop", "--ignore-not-found")
+		return left == "", left
+	})
+}
 
 // refuseOlderGatewayAPI checks that users who search the manual for the refusal find it.
 func refuseOlderGatewayAPI(t *testing.T, b *box) {

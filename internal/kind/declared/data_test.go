@@ -201,9 +201,9 @@ func TestReviewNamesAndChangesNothing(t *testing.T) {
 	w := newDataWorld(t, 3)
 	w.review = map[int]string{0: "it is paused; resume it\nit is closed; open it"}
 	w.after(20 * time.Minute)
-	w.checkCondition(conditionReview, "False; ChangedByOwner; it is paused; resume it")
+	w.checkCondition("ConfigurationSound", "False; ChangedByOwner; it is paused; resume it")
 	w.StoreStatus()
 	clear(w.review)
 	w.after(time.Minute)
-	w.checkCondition(conditionReview, "True")
+	w.checkCondition("ConfigurationSound", "True")
 }

@@ -15,9 +15,8 @@ import (
 // symptoms are about no node, and hold up no operation.
 
 const (
-	observeReview   = "review"
-	conditionReview = "ConfigurationSound"
-	maxReviewText   = 300
+	observeReview = "review"
+	maxReviewText = 300
 )
 
 func (r *role) reviewObservations(in scope) []plan.Observation {
@@ -34,40 +33,29 @@ func reviewConditions(c *cluster) (all []model.Condition) {
 		sight = lifecycle.Sight{}
 	}
 
-	specs := []conditionSpec{{Type: conditionReview, Sound: "no known setting keeps the cluster from working"}}
-	specs = append(specs, slices.DeleteFunc(slices.Clone(c.kind.spec.Conditions), func(s conditionSpec) bool { return s.Sound == "" })...)
-	findings := findingsIn(sight.Output, specs)
-
-	for _, spec := range specs {
-		if findings[spec.Type] != "" || model.ConditionOf(c.View.Cluster.Conditions, spec.Type).Type != "" {
-			all = append(all, c.Observed(spec.Type, sight, func(string) model.Condition { return spec.reviewed(findings[spec.Type]) })...)
+	reviews := []lifecycle.Review{lifecycle.OwnersChanges}
+	for _, spec := range c.kind.spec.Conditions {
+		if spec.Sound != "" {
+			reviews = append(reviews, lifecycle.Review{Type: spec.Type, Sound: spec.Sound, Reason: "Found"})
 		}
+	}
+
+	findings := findingsIn(sight.Output, reviews)
+	for _, review := range reviews {
+		all = append(all, review.Conditions(c.Cluster, sight, findings[review.Type])...)
 	}
 	return all
 }
 
-// findingsIn returns the first line for each condition. A line that does not start with a type is for conditionReview.
-func findingsIn(output string, specs []conditionSpec) map[string]string {
+// findingsIn returns the first line for each condition. A line that does not start with a type is about an owner's change.
+func findingsIn(output string, reviews []lifecycle.Review) map[string]string {
 	findings := map[string]string{}
 	for line := range strings.Lines(output) {
 		name, finding, _ := strings.Cut(line, ": ")
-		if !slices.ContainsFunc(specs, func(s conditionSpec) bool { return s.Type == name }) {
-			name, finding = conditionReview, line
+		if !slices.ContainsFunc(reviews, func(s lifecycle.Review) bool { return s.Type == name }) {
+			name, finding = lifecycle.OwnersChanges.Type, line
 		}
-		findings[name] = cmp.Or(findings[name], strings.TrimSpace(finding))
+		findings[name] = cmp.Or(findings[name], model.ClipBytes(strings.TrimSpace(finding), maxReviewText))
 	}
 	return findings
-}
-
-func (s conditionSpec) reviewed(finding string) model.Condition {
-	if finding == "" {
-		return model.Condition{Type: s.Type, Status: "True", Reason: "Reviewed", Message: s.Sound}
-	}
-
-	reason := "Found"
-	if s.Type == conditionReview {
-		reason = "ChangedByOwner"
-	}
-	cause, advice, _ := strings.Cut(model.ClipBytes(finding, maxReviewText), "; ")
-	return model.Condition{Type: s.Type, Status: "False", Reason: reason, Message: cause, Action: advice}
 }

@@ -37,3 +37,33 @@ func TestLostEssentialsLeaveOtherObjectsAlone(t *testing.T) {
 		})
 	}
 }
+
+func TestDeadAPIServiceIsNamed(t *testing.T) {
+	w := settled(t, 2)
+	w.View.Cluster.State, w.View.Cluster.TaskID = model.ClusterReady, ""
+	leader := w.Node("demo-master-0")
+	observe := func(first ...string) model.Condition {
+		w.Agents.Observe(leader.VM.Name, observeSystem, append(first, systemLines()...))
+		w.Settle(t, 0)
+		w.View.Cluster.Conditions = w.Last.Conditions
+
+		return model.ConditionOf(w.Last.Conditions, lifecycle.OwnersChanges.Type)
+	}
+
+	if got := observe(); got.Type != "" {
+		t.Errorf("got %+v, want no condition before a finding", got)
+	}
+	before := step(t, leader, stepPutBack).Hash()
+
+	got := observe(seenUnavailable + "v1.shop.example")
+	if got.Status != "False" || !strings.HasSuffix(got.Action, "'kubectl delete apiservice v1.shop.example'") {
+		t.Errorf("got %+v, want the command that deletes the service", got)
+	}
+	if step(t, leader, stepPutBack).Hash() != before {
+		t.Errorf("got another step for Pleiad's objects: %q", applied(leader))
+	}
+
+	if got := observe(); got.Status != "True" {
+		t.Errorf("got %+v, want True after the service is gone", got)
+	}
+}

@@ -47,11 +47,15 @@ type system struct {
 	live map[string]map[string]string
 	// lost are the missing essentials.
 	lost []string
+	// deadService is an APIService that does not answer, or "".
+	deadService string
 }
 
 func newSystem(c *lifecycle.Cluster, img images) *system {
 	s := &system{cluster: c, values: newSystemValues(c.View, img), live: map[string]map[string]string{}}
-	s.lost, s.sight = cutEssentials(c.Control.Look(observeSystem))
+	s.deadService, s.sight = cutDeadService(c.Control.Look(observeSystem))
+	s.lost, s.sight = cutEssentials(s.sight)
+
 	for line := range strings.Lines(s.sight.Output) {
 		id, words, _ := strings.Cut(strings.TrimSpace(line), " ")
 		s.live[id] = map[string]string{}

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Prints "lost NAME" for each missing essential, and then runs the command in its arguments. If that
-# fails while something is lost, it prints "blind". $SERVER is this node's API server, because the floating
-# address depends on a role binding. $ROLES is a directory for copies of Kubernetes' default roles.
+# Prints "unavailable NAME" for a dead APIService and "lost NAME" for each missing essential, and then runs the
+# command in its arguments. If that fails while something is lost, it prints "blind". $SERVER is this node's API server,
+# because the floating address depends on a role binding. $ROLES is a directory for copies of Kubernetes' default roles.
 get() { kubectl --cache-dir /run/kubectl --request-timeout 4s --server "$SERVER" get "$@"; }
 get_roles() { get --namespace kube-system clusterroles,clusterrolebindings,roles,rolebindings "$@"; }
 
@@ -70,6 +70,14 @@ lost_tokens() {
     echo "$accounts" >$checked
 }
 
+# Two minutes allow for a pod that moves to another node. An add-on has a health of its own.
+dead_api_service() {
+  available='.status.conditions[?(@.type=="Available")]'
+  get apiservices --selector '!pleiad.io/add-on' --no-headers \
+    --output "custom-columns=N:.metadata.name,S:$available.status,T:$available.lastTransitionTime" 2>/dev/null |
+    awk -v before="$(date --utc --date -2min +%FT%TZ)" '$2 == "False" && $3 < before { print "unavailable", $1; exit }'
+}
+
 # An API server that has started without etcd knows no roles, and so refuses everything.
 etcd_is_down() {
   [ -d /var/lib/etcd/member ] && ! timeout 5 busybox wget -q -Y off -O /dev/null http://127.0.0.1:2381/health 2>/dev/null
@@ -84,5 +92,6 @@ case $found in
     exit
     ;;
 esac
+dead_api_service
 echo "$found" | grep '^lost ' || exec "$@"
 timeout 10 "$@" || echo blind
