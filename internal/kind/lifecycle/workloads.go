@@ -52,6 +52,8 @@ func CheckWorkloads(c *Cluster, d *kind.Decision, list []string) {
 		return
 	}
 
+	restoresOnlyObjects := spec.Restore != nil && spec.VolumesTaskID == "" // or pods would wait for their volumes
+
 	switch noted := spec.Workloads; {
 	case survey.isUnnoted():
 		if !survey.disrupts() {
@@ -60,7 +62,7 @@ func CheckWorkloads(c *Cluster, d *kind.Decision, list []string) {
 		if idle, answered := survey.ask(stepWorkloadsBefore, "Note which workloads run", 0, nil, list); answered {
 			d.Workloads, c.awaitsWorkloads = &model.WorkloadCheck{Idle: idle}, true
 		}
-	case noted == nil && (spec.Restore != nil || spec.Recovery != nil) && spec.VolumesTaskID == "": // pods would wait for their volumes
+	case noted == nil && (restoresOnlyObjects || spec.Recovery != nil):
 		d.Workloads, c.awaitsWorkloads = &model.WorkloadCheck{}, true
 	case noted != nil && noted.TaskID != spec.TaskID && c.isComplete() && !c.Restoring:
 		if stopped, answered := survey.ask(stepWorkloadsAfter, "Wait for the workloads", workloadsWait, noted.Idle, list); answered {
