@@ -51,7 +51,7 @@ type Options struct {
 	Suite string
 	// From is FromSource or FromUpstream. Only Kubernetes has this choice.
 	From string
-	// UpstreamMirrors stand in for the hosts of upstream's files and container images. Each is
+	// UpstreamMirrors stand in for the hosts of upstream's files and container images, and of locks. Each is
 	// [HOST=]URL or [HOST=]FOLDER.
 	UpstreamMirrors []string
 	// Recipe is the path of a recipe.yaml, or of its folder, that changes a Kubernetes image.
@@ -213,7 +213,7 @@ func newBuilder(ctx context.Context, o Options) (*builder, error) {
 	if b.release, err = r.chooseRelease(o, b.arch); err != nil {
 		return nil, err
 	}
-	if b.store.Mirrors, err = upstream.ParseMirrors(o.UpstreamMirrors, r.hosts()); err != nil {
+	if b.store.Mirrors, err = upstream.ParseMirrors(o.UpstreamMirrors, r.hosts(b.release.locked())); err != nil {
 		return nil, fmt.Errorf("--upstream-mirror: %w", err)
 	}
 	if lxdArchitectures[b.arch] == "" {

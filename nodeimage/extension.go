@@ -14,12 +14,15 @@ import (
 func (r *recipe) chooseRelease(o Options, arch string) (*release, error) {
 	changes := kindrecipe.Changes{Version: o.Version, Suite: o.Suite, Sources: o.Sources, Repositories: o.Repositories, Packages: o.Packages}
 	if r.folder != nil {
-		if o.From == FromUpstream || o.Recipe != "" || len(o.UpstreamMirrors) > 0 {
-			return nil, fmt.Errorf("--from, --recipe and --upstream-mirror are only for %s; change the software of %s with --source and --package",
+		if o.From == FromUpstream || o.Recipe != "" {
+			return nil, fmt.Errorf("--from and --recipe are only for %s; change the software of %s with --source and --package",
 				Kubernetes, r.folder.clusterType)
 		}
 		if err := r.folder.Apply(changes); err != nil {
 			return nil, err
+		}
+		if len(o.UpstreamMirrors) > 0 && len(r.folder.Locked()) == 0 {
+			return nil, fmt.Errorf("--upstream-mirror: %s takes nothing from Maven or conda locks; replace its sources with --source", r.folder.clusterType)
 		}
 		r.Base.Suite = r.folder.Suite
 		return &release{recipe: r, version: r.folder.Version}, nil

@@ -66,6 +66,11 @@ func (b folderBuilder) prepareSource(ctx context.Context, s kindrecipe.Source, d
 		return err
 	}
 	defer func() { err = errors.Join(err, removeTree(work)) }()
+
+	if s.IsLock() {
+		return b.prepareLock(ctx, s, dir, work, step)
+	}
+
 	file, err := fetcherOf(b.builder).source(ctx, s, work, step)
 	if err != nil {
 		return err
@@ -89,6 +94,20 @@ func (b folderBuilder) prepareSource(ctx context.Context, s kindrecipe.Source, d
 	if err != nil {
 		return s.Origin.At("install").Errorf("%w", err)
 	}
+	return writeJSON(filepath.Join(dir, sourceInfo), software{Info: info})
+}
+
+func (b folderBuilder) prepareLock(ctx context.Context, s kindrecipe.Source, dir, work string, step *step) error {
+	tree := filepath.Join(dir, sourceTree)
+	if err := os.Mkdir(tree, 0o755); err != nil {
+		return err
+	}
+
+	info, err := fetcherOf(b.builder).installLock(ctx, s, tree, work, step)
+	if err != nil {
+		return err
+	}
+
 	return writeJSON(filepath.Join(dir, sourceInfo), software{Info: info})
 }
 

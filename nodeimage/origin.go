@@ -57,18 +57,26 @@ func (r *recipe) loadPublished() error {
 }
 
 // hosts returns the hosts that a build from upstream reads from, sorted.
-func (r *recipe) hosts() []string {
+func (r *recipe) hosts(locked []kindrecipe.Locked) []string {
 	var hosts []string
 	for _, p := range r.published {
 		for _, f := range p.Files {
-			hosts = append(hosts, strings.Split(f.Address, "/")[0])
+			hosts = append(hosts, hostOf(f.Address))
 		}
 		for _, reference := range p.Images {
-			hosts = append(hosts, strings.Split(reference, "/")[0])
+			hosts = append(hosts, hostOf(reference))
 		}
+	}
+	for _, l := range locked {
+		hosts = append(hosts, hostOf(l.Address))
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
+}
+
+func hostOf(address string) string {
+	host, _, _ := strings.Cut(address, "/")
+	return host
 }
 
 // separateImages returns the repositories of the container images whose version is not their

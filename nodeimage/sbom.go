@@ -34,6 +34,9 @@ func sbomPayload(ctx context.Context, b *builder, m archive.Manifest, node, mach
 		}
 		list.AddApplication(path.Base(agentPath), b.options.AgentVersion)
 		list.AddProgram(b.agentFile)
+		for _, l := range b.release.locked() { // the node's ID depends on them
+			list.AddLibrary(l.Package.Type, l.Package.Name, l.Package.Version)
+		}
 		f, err := os.Create(filepath.Join(dir, sbomFile))
 		if err != nil {
 			return err

@@ -66,7 +66,7 @@ programs and container images that their projects have released.`,
 	kit.Must(c.RegisterFlagCompletionFunc(
 		"from", cobra.FixedCompletions([]string{nodeimage.FromSource, nodeimage.FromUpstream}, cobra.ShellCompDirectiveNoFileComp),
 	))
-	f.StringArrayVar(&options.UpstreamMirrors, "upstream-mirror", nil, "`MIRROR` of upstream's hosts: URL or FOLDER for all, HOST=URL or HOST=FOLDER for one (repeatable)")
+	f.StringArrayVar(&options.UpstreamMirrors, "upstream-mirror", nil, "`MIRROR` of upstream's hosts, Maven or conda: URL or FOLDER for all, HOST=URL or HOST=FOLDER for one (repeatable)")
 	f.StringVar(&options.Recipe, "recipe", "", "`FILE` or folder of a recipe.yaml that overrides versions, and adds packages and files to Kubernetes")
 	f.StringArrayVar(&options.Sources, "source", nil, "replace or supply a `SOURCE` of the recipe: NAME=FILE, NAME=URL#sha256=HEX or NAME=apt:PACKAGE (repeatable)")
 	f.StringArrayVar(&options.Repositories, "repository", nil, "add a signed apt `REPOSITORY`: 'URL SUITE [COMPONENT...] key=FILE' (repeatable)")

@@ -62,6 +62,7 @@ The build needs root. With sudo, the rest uses your own login, which must be an 
 	f.StringSliceVar(&options.Formats, "format", nil, "`FORMATS` that your hosts need: any of lxd, qcow2 and ova (default lxd)")
 	flagvalue.Define(f, "format", "keyword lxd|qcow2|ova")
 	f.StringArrayVar(&options.Sources, "source", nil, "`SOURCE` of the recipe, as for \"image build\" (repeatable)")
+	f.StringArrayVar(&options.UpstreamMirrors, "upstream-mirror", nil, "`MIRROR` of Maven or conda, as for \"image build\" (repeatable)")
 	f.StringVar(&options.Mirror, "mirror", "", "`URL` of a Debian mirror (default: the apt sources of this machine)")
 	f.StringVar(&options.CacheDir, "cache-dir", "", "`DIRECTORY` for intermediate results")
 	s.Scope.AddFlags(c, kit.InProject)

@@ -112,6 +112,9 @@ func (r *Recipe) replaceSource(text string) (err error) {
 		p.Component = name
 		return r.addPackage(p, at)
 	}
+	if r.Sources[i].IsLock() {
+		return r.Sources[i].replaceLock(value, at)
+	}
 	place, sum, _ := strings.Cut(value, "#sha256=")
 	r.Sources[i] = Source{Name: name, SHA256: strings.ToLower(sum), Install: r.Sources[i].Install, Origin: at}
 	s := &r.Sources[i]

@@ -159,6 +159,8 @@ func (s *Source) load(earlier []Source) error {
 		errs = append(errs, checkTarget(at, s.Install[name]))
 	}
 	switch {
+	case s.IsLock():
+		errs = append(errs, s.loadLock())
 	case s.File != "" && s.URL != "":
 		errs = append(errs, s.Origin.At("url").Errorf("a source has either a file or a url; remove one"))
 	case s.Supplied():

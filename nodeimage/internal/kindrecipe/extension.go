@@ -139,6 +139,8 @@ func (s *Source) checkOverride(at Origin, components []string) error {
 	}
 	s.Optional = true // it needs no file
 	switch {
+	case s.IsLock():
+		return at.Errorf("the image has its own %s; give the lock another name", s.Name)
 	case len(s.Install) > 0:
 		return at.At("install").Errorf("the programs of %s have their own places; remove the key", s.Name)
 	case !s.Supplied() && s.SHA256 != "":

@@ -93,24 +93,28 @@ func parsePackage(text string) Package {
 	return Package{Name: name, Version: version, Component: name}
 }
 
-// Source is a file with software.
+// Source is a file with software, or a lock, which lists many.
 type Source struct {
 	Name     string  `yaml:"name"`
 	Version  string  `yaml:"version"`
 	File     string  `yaml:"file"`
 	URL      string  `yaml:"url"`
+	Maven    string  `yaml:"maven"`
+	Conda    string  `yaml:"conda"`
 	SHA256   string  `yaml:"sha256"`
 	Install  Install `yaml:"install"`
 	Hint     string  `yaml:"hint" input:"text ..1024"`
 	Optional bool    `yaml:"optional"`
 
-	// Folder contains File.
+	// Folder contains File, Maven or Conda.
 	Folder fs.FS
+	// Locked is the content of Maven or Conda.
+	Locked []Locked
 	Origin Origin
 }
 
-// Supplied reports whether the source has a file or an address.
-func (s Source) Supplied() bool { return s.File != "" || s.URL != "" }
+// Supplied reports whether the source has a file, an address or a lock.
+func (s Source) Supplied() bool { return s.File != "" || s.URL != "" || s.IsLock() }
 
 // Install maps names in an archive to paths in the image. The empty name is the source's file itself.
 type Install map[string]string

@@ -60,6 +60,11 @@ func (l *List) AddApplication(name, version string) {
 	l.own.add(cdx.Component{Type: cdx.ComponentTypeApplication, Name: name, Version: version})
 }
 
+// AddLibrary adds a package of an ecosystem such as maven.
+func (l *List) AddLibrary(ecosystem, name, version string) {
+	l.own.add(library(ecosystem, name, version, ""))
+}
+
 // AddContainer adds a container image, whose reference ends with its digest.
 func (l *List) AddContainer(reference string) {
 	name, digest, _ := strings.Cut(reference, "@")

@@ -20,6 +20,7 @@ type condaPackage struct {
 	Paths []struct {
 		Path        string `json:"_path"`
 		Placeholder string `json:"prefix_placeholder"`
+		Mode        string `json:"file_mode"`
 	} `json:"paths"`
 }
 

@@ -52,7 +52,10 @@ func mkdirAll(root *os.Root, name string) error {
 
 // Merge copies everything in the directory from into the directory to. Directories that exist keep
 // their modes, and so do links to them, such as Debian's /lib.
-func Merge(from, to string) error {
+func Merge(from, to string) error { return mergeAt(from, to, ".") }
+
+// mergeAt copies into the directory below, which is a path in to.
+func mergeAt(from, to, below string) error {
 	root, err := os.OpenRoot(to)
 	if err != nil {
 		return err
@@ -63,7 +66,7 @@ func Merge(from, to string) error {
 		if err != nil {
 			return err
 		}
-		return copyEntry(tree, name, root, name)
+		return copyEntry(tree, name, root, path.Join(below, name))
 	})
 }
 

@@ -77,6 +77,15 @@ func parsePlace(text string) (place, error) {
 	return place{file: dir}, nil
 }
 
+// Find returns the URL or the file in which a mirror has an address, or "" if its host has no mirror.
+func (m Mirrors) Find(address string) (where string, isFile bool) {
+	if at := m.locate(address); at.mirrored {
+		return at.String(), at.url == nil
+	}
+
+	return "", false
+}
+
 // locate returns where to fetch an address from.
 func (m Mirrors) locate(address string) place {
 	host, rest, _ := strings.Cut(address, "/")
