@@ -17,9 +17,8 @@ func (s *situation) status(system *system, issued bool, egress []model.Condition
 	why := obstacle(s.Cluster)
 	return lifecycle.Status{
 		Progress: s.progress(issued, why), Obstacle: why,
-		Conditions: slices.Concat([]model.Condition{s.dnsCondition(system)}, s.etcdConditions(), system.conditions(), system.reviewConditions(),
-			s.spaceConditions(),
-			pressureConditions(s.Cluster), egress, hardeningConditions(s.View)),
+		Conditions: slices.Concat([]model.Condition{s.dnsCondition(system)}, s.etcdConditions(), system.conditions(),
+			system.reviewConditions(), s.spaceConditions(), pressureConditions(s.Cluster), egress, hardeningConditions(s.View)),
 	}
 }
 
