@@ -272,7 +272,8 @@ func TestOwnVM(t *testing.T) {
 			"--", "sh", "-c", "until nslookup kubernetes.default.svc.cluster.local; do sleep 1; done; test -e /sys/fs/cgroup/memory.max")
 		eventually(t, "a pod on the machine reaches the cluster's DNS", 10*time.Minute, func() (bool, string) {
 			phase := y.kube(t, "demo", "get", "pod/probe", "-o", "jsonpath={.status.phase}")
-			return phase == "Succeeded", phase
+			said, _ := y.tryKube(t, "demo", "", "logs", "--tail=5", "probe") // a pod that has not started has no log
+			return phase == "Succeeded", phase + ": " + said
 		})
 		y.kube(t, "demo", "delete", "pod/probe", "--now")
 	}
