@@ -53,7 +53,7 @@ func (y yard) useClients(t *testing.T) {
 // serveStorage starts the servers at the yard's gateway. Their namespaces end with the test.
 func (y yard) serveStorage(t *testing.T) {
 	t.Helper()
-	script := "mount -t tmpfs var /var; mount -t tmpfs run /run; mkdir /var/log /var/run\n" + libvirttest.StorageServers + "\necho ready; sleep infinity"
+	script := "mount -t tmpfs var /var; mount -t tmpfs run /run; mkdir /var/log; ln -s /run /var/run\n" + libvirttest.StorageServers + "\necho ready; sleep infinity"
 	servers := exec.CommandContext(t.Context(), "unshare", "--mount-proc", "--pid", "--kill-child", "sh", "-ec", script, "sh", y.gateway.Addr().String())
 	servers.Stderr, servers.SysProcAttr = t.Output(), &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	out, err := servers.StdoutPipe()
