@@ -596,7 +596,7 @@ targets:
     parts:
       - {name: cluster, minutes: 15, with: {RUN: TestCluster|TestLXD}}
       - {name: containers, minutes: 18, paths: internal/docker/, with: {RUN: TestContainers|TestCompanyServices}}
-      - {name: worker, minutes: 12, paths: test/e2e/workervm_, with: {RUN: TestWorkerInVM}}
+      - {name: worker, minutes: 20, paths: test/e2e/workervm_, with: {RUN: TestWorkerInVM}}
       - {name: ova, minutes: 12, paths: test/ova/, with: {RUN: TestBoot|TestFork|TestImport}}
 
   - target: test-kinds-kvm

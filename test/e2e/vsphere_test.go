@@ -32,6 +32,7 @@ func testVSphere(t *testing.T) {
 		{"bad hosts are refused", testBadHosts},
 		{"hosts and image", testVSphereSetup},
 		{"bad requests are refused", testBadRequests},
+		{"a trial names the step that fails", testVSphereTrial},
 		{"a cluster spans vCenter and ESXi", testVSphereCluster},
 		{"sessions expire and the certificate is renewed", testVSphereSessions},
 		{"the cluster grows into a third zone", testThirdZone},
@@ -118,6 +119,18 @@ func testBadRequests(t *testing.T, l lab) {
 	l.refuse(t, "pleiad.agent", "image", "create", ova, "--cluster-type", "kubernetes", "--version", version)
 	l.refuse(t, "does not exist", "image", "create", "--template", "/DC0/vm/golden", "-n", "golden")
 	l.run(t, time.Minute, "image", "delete", "golden")
+}
+
+// testVSphereTrial ends at the disk, because the stand-in's disks are files, which a node cannot mount.
+func testVSphereTrial(t *testing.T, l lab) {
+	report, _, err := l.try(t, 10*time.Minute, "host", "check", "east", "--trial", "--flavor", "small", "-o", "table")
+	if t.Log(report); err == nil {
+		t.Error("got a trial that has passed, want a failure at the disk")
+	}
+
+	for _, want := range []string{"Format and mount the disk", "nothing left of the trial"} {
+		wantIn(t, report, want)
+	}
 }
 
 func testVSphereCluster(t *testing.T, l lab) {

@@ -28,18 +28,55 @@ func TestWorkerInVM(t *testing.T) {
 	}
 	t.Setenv("PLEIAD_NODE_IMAGE", env(t, "PLEIAD_MACHINE_IMAGE"))
 	b := newBox(t)
+	saved := saveShopInContainers(t, b)
 	b.run(t, 10*time.Minute, "cluster", "create", "-n", "demo", "-k", "KUBERNETES", "-c", "0", "-v", "small", "--add-on", "storage")
 	w := vmWorker{b, libvirttest.StartHost(t, 225)}
 	w.host.AddNetwork(t, b.bridge, b.bridge)
 	w.host.ServeStorage(t, b.address.Addr().String())
 	registerEmulatedHost(t, b, w.host)
+	t.Run("trial node", func(t *testing.T) { runTrial(t, b, "kvm", "--flavor", "machine") })
 	b.run(t, 3*emulatedStep, "cluster", "pool", "create", "demo", "machines", "--flavor", "machine", "--host-label", "kernel=own")
 
 	t.Run("defaults", w.checkDefaults)
 	t.Run("volumes", w.useVolumes)
+	t.Run("volume of another driver", saved.restoreInVM)
 	t.Run("sysctls", w.changeSysctls)
 	b.run(t, emulatedStep, "cluster", "delete", "demo", "--delete-volumes")
 	checkNothingLeft(t, b)
+}
+
+// savedShop is a deleted cluster on LXD, whose volume is in the backup "monday".
+type savedShop struct {
+	shop
+	sums string
+}
+
+func saveShopInContainers(t *testing.T, b *box) savedShop {
+	t.Helper()
+	s := newShop(t, b, "0", "1Gi")
+	s.sh(t, "shop", "shop", fillScript)
+	sums := s.sh(t, "shop", "shop", sumScript)
+
+	b.run(t, 5*time.Minute, "cluster", "backup", "create", "shop", "--name", "monday")
+	b.run(t, 5*time.Minute, "cluster", "delete", "shop", "--delete-volumes")
+	purgeDeleted(t, b)
+
+	return savedShop{s, sums}
+}
+
+// restoreInVM turns LXD's folder into a block device on KVM, and then saves and restores that.
+func (s savedShop) restoreInVM(t *testing.T) {
+	s.kube(t, "demo", "cordon", "demo-master-0")
+	s.run(t, emulatedStep, "cluster", "backup", "restore", "monday", "--namespace", "shop", "--cluster", "demo", "--yes")
+	s.expectSums(t, "demo", "shop", s.sums)
+	wantIn(t, s.sh(t, "demo", "shop", "grep ' /data ' /proc/mounts"), "/dev/sd")
+
+	s.run(t, emulatedStep, "cluster", "backup", "create", "demo", "--name", "tuesday")
+	s.run(t, emulatedStep, "cluster", "backup", "restore", "tuesday", "--namespace", "shop", "--name", "copy")
+	s.expectSums(t, "demo", "copy", s.sums)
+	s.expectNoScratch(t)
+
+	s.kube(t, "demo", "uncordon", "demo-master-0")
 }
 
 // shell runs a script in the virtual machine.
