@@ -93,6 +93,8 @@ func (d *description) add(ctx context.Context, part string, missing bool) error 
 	if err := d.run(ctx, "apply", "-f", file); err != nil {
 		return err
 	}
+	d.fresh = false
+
 	// A devbox is for trying things out by hand, which must not count as drift.
 	return d.quiet(ctx, io.Discard, "apply", "--forget", "-f", file)
 }

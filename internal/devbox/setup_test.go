@@ -350,6 +350,10 @@ func TestSetUp(t *testing.T) {
 		t.Error("setUp did not show the tenant's and the administrator's side")
 	}
 
+	if s.out.shows("tenant demo: it joins the set") {
+		t.Error("setUp applied the tenant twice")
+	}
+
 	missing := func(name string, undo func()) {
 		t.Run(name, func(t *testing.T) {
 			s.t = t
