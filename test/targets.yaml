@@ -588,7 +588,7 @@ targets:
     paths: internal/hypervisor/lxd internal/hypervisor/lxd/lxdhost/ test/incus/
 
   - target: test-kvm
-    shows: in emulated VMs, a control plane, a worker with NFS, containers, a company's services, and the boot of the OVA's disk
+    shows: in emulated VMs, a control plane, a worker with NFS and a volume that was saved on LXD, containers, a company's services, and the boot of the OVA's disk
     protects: platforms
     days: 60
     paths: internal/hypervisor/libvirt/ nodeimage/{machine,common/} test/kvm/
@@ -596,7 +596,7 @@ targets:
     parts:
       - {name: cluster, minutes: 15, with: {RUN: TestCluster|TestLXD}}
       - {name: containers, minutes: 18, paths: internal/docker/, with: {RUN: TestContainers|TestCompanyServices}}
-      - {name: worker, minutes: 20, paths: test/e2e/workervm_, with: {RUN: TestWorkerInVM}}
+      - {name: worker, minutes: 12, paths: test/e2e/workervm_, with: {RUN: TestWorkerInVM}}
       - {name: ova, minutes: 12, paths: test/ova/, with: {RUN: TestBoot|TestFork|TestImport}}
 
   - target: test-kinds-kvm
