@@ -206,7 +206,7 @@ func TestBuildFolder(t *testing.T) {
 			t.Errorf("%s: got %q, %v; want %q", script, got, err, want)
 		}
 	}
-	for file, want := range map[string]string{"scripts/new.sh": "archive", "files/etc/new": "node lxd archive"} {
+	for file, want := range map[string]string{"scripts/new.sh": "archive", "files/etc/new": "node lxd sbom archive"} {
 		check(t, writeAt(dir, file, []byte("#!/bin/sh\n"), 0o644))
 		if _, built := build(); join(built) != want {
 			t.Errorf("after a change of %s: got the stages %q, want %s", file, built, want)
