@@ -532,7 +532,7 @@ targets:
     maySkip: ^Test(Boot|Fork)
 
   - target: test-machines
-    shows: Kubernetes, PostgreSQL and Swarm on plain Debian containers with `pleiad-machine`, and a worker in an emulated VM
+    shows: Kubernetes, PostgreSQL and Swarm on plain Debian containers with `pleiad-machine`, and a worker with NFS, iSCSI and AppArmor in an emulated VM
     protects: platforms
     days: 30
     paths: internal/{node/machined,hypervisor/machine}/ test/e2e/own{machines,system,clients}_

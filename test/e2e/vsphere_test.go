@@ -124,7 +124,8 @@ func testBadRequests(t *testing.T, l lab) {
 // testVSphereTrial ends at the disk, because the stand-in's disks are files, which a node cannot mount.
 func testVSphereTrial(t *testing.T, l lab) {
 	report, _, err := l.try(t, 10*time.Minute, "host", "check", "east", "--trial", "--flavor", "small", "-o", "table")
-	if t.Log(report); err == nil {
+	t.Log(report)
+	if err == nil {
 		t.Error("got a trial that has passed, want a failure at the disk")
 	}
 
