@@ -33,7 +33,8 @@ type Node struct {
 	// OtherDisks is the part of a VM's Resources.Disk that is not its root disk.
 	OtherDisks int64
 	Devices    model.Devices
-	// Follows is set for the data disk of a node that is already on the host. It fits even if the host is suspended by now.
+	// Follows is set for a disk that belongs with something already on the host: a node's data disk, or the temporary disk
+	// of a backup or a restore. It fits even if the host is suspended by now.
 	Follows bool
 	// Needs are the capabilities that the host must have, apart from those for the node's disks and networks.
 	Needs []model.Capability

@@ -22,6 +22,8 @@ func (t *taking) saveVM(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	t.vm = v
 	if v.State == model.VMCreating || v.State == model.VMError || v.Relocation.Move != nil {
 		return model.Errorf(model.CodeStateError, "VM %s is not complete on a host", v.Name).WithAction("see 'pleiad vm show %s'", v.Name)
 	}
@@ -133,6 +135,8 @@ func (t *taking) saveDisk(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
+		t.vm = v
 		return t.saveFromVM(ctx, v, []model.BackupPart{t.describe(d)}, []string{d.Volume})
 	}
 

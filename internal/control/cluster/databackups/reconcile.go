@@ -129,7 +129,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		return 0, err
 	}
 	if i := oldestRunning(all); i >= 0 {
-		return slotInterval, r.take(ctx, w, all[i])
+		return r.take(ctx, w, all[i])
 	}
 
 	if err := r.expire(ctx, w, id, all); err != nil {

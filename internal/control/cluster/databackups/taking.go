@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/cluster/mounts"
 	"github.com/pleiad/pleiad/internal/control/infra/repositories"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
@@ -22,19 +23,22 @@ type taking struct {
 	// backup is the record of the last transaction.
 	backup  *model.DataBackup
 	details Details
+	// vm is the one that is read, as it was at the start.
+	vm *model.VM
 }
 
 // errOver means that the backup has been deleted.
 var errOver = errors.New("the backup is over")
 
-// take runs a backup to its end, unless it must wait for its turn. After an error, it starts again with the parts that are missing.
-func (r *Reconciler) take(ctx context.Context, w *reconcile.Writer, b *model.DataBackup) error {
+// take runs a backup to its end, unless it must wait for its turn. After an error or an interruption, it starts
+// again with the parts that are missing.
+func (r *Reconciler) take(ctx context.Context, w *reconcile.Writer, b *model.DataBackup) (again time.Duration, _ error) {
 	slots := r.requested
 	if b.Scheduled && b.TaskID == "" {
 		slots = r.scheduled
 	}
 	if !slots.TryAcquire(1) {
-		return nil
+		return slotInterval, nil
 	}
 	defer slots.Release(1)
 
@@ -42,17 +46,48 @@ func (r *Reconciler) take(ctx context.Context, w *reconcile.Writer, b *model.Dat
 	err := t.run(ctx)
 	switch {
 	case errors.Is(err, errOver):
-		return nil
+		return slotInterval, nil
 	case ctx.Err() != nil:
-		return ctx.Err()
+		return 0, ctx.Err()
 	case errors.Is(err, model.ErrorOf(model.CodeBackupDamaged)):
-		return errors.Join(err, t.change(ctx, startAfresh))
+		return 0, errors.Join(err, t.change(ctx, startAfresh))
 	}
 
+	isInterrupted := t.isInterrupted(err)
 	if left := r.cleanUp(ctx, w, b.ID); left != nil {
 		r.Log.Warn("cannot clean up after a backup yet", "backup", b.ID, "error", left)
 	}
-	return t.conclude(ctx, err)
+	if isInterrupted {
+		return mounts.RetryInterval, t.postpone(ctx, err)
+	}
+
+	return slotInterval, t.conclude(ctx, err)
+}
+
+// isInterrupted reports whether a failure may come from another operation that changes the cluster's nodes, or moves the VM.
+func (t *taking) isInterrupted(failure error) bool {
+	b := t.backup
+	if failure == nil || t.Now()-b.CreatedTime > backupTimeout.Milliseconds() {
+		return false
+	}
+	if b.ClusterID != "" {
+		return mounts.Job{Access: t.Nodes, ClusterID: b.ClusterID}.IsInterrupted(failure)
+	}
+	if t.vm == nil {
+		return false
+	}
+
+	v, err := store.VMs.Get(t.Store, t.vm.ID)
+
+	return err == nil && !v.Deleting && (v.State == model.VMCreating || v.Relocation.Move != nil || v.Instance() != t.vm.Instance())
+}
+
+// postpone does not count an attempt that another operation has interrupted.
+func (t *taking) postpone(ctx context.Context, cause error) error {
+	progress := NewProgress(ctx, t.Base, t.w, t.backup.TaskID, t.step(), "waiting for another operation")
+	progress.Note(t.Explain(cause).Message)
+
+	return store.IgnoreNotFound(changeWork(ctx, t.w, t.backup.ID, func(w *work) { w.Attempts-- }))
 }
 
 // startAfresh leaves a damaged repository.

@@ -124,7 +124,7 @@ func (v volumeBackup) saveGroup(ctx context.Context, g kubeobjects.Group) error 
 
 // tolerate turns the failure of one volume into a warning, unless it would hit the others too.
 func (v volumeBackup) tolerate(ctx context.Context, part model.BackupPart, err error) error {
-	if err == nil || ctx.Err() != nil || errors.Is(err, errOver) {
+	if err == nil || ctx.Err() != nil || errors.Is(err, errOver) || v.isInterrupted(err) {
 		return err
 	}
 
@@ -158,7 +158,7 @@ func (v volumeBackup) prepare(ctx context.Context, index int, prepared bool) (sa
 	}
 
 	cause := v.Explain(err)
-	switch hasNoRoom := cause.Data["hosts"] != "" || cause.Code == model.CodeInsufficientCapacity; {
+	switch hasNoRoom := cause.Data["node"] != "" || cause.Code == model.CodeInsufficientCapacity; {
 	case d.State != model.DiskAttached, cause.Code != model.CodeUnsupported && !hasNoRoom:
 		return nil, false, err
 	case v.backup.Parts[index].Block && !prepared:

@@ -107,7 +107,7 @@ func hostsFor(r store.Reader, p databackups.Platform) (ids []string, _ error) {
 // placeDisk returns where a restore may create a disk.
 func (c *Core) placeDisk(r *model.DataRestore, p databackups.Platform) (node placement.Node, _ error) {
 	if r.HostID != "" {
-		return placement.Node{Hosts: []string{r.HostID}}, nil
+		return placement.Node{Hosts: []string{r.HostID}, Follows: true}, nil
 	}
 
 	near := ledger.Locality{Store: c.Store, ProjectID: r.ProjectID, Node: &node}

@@ -129,6 +129,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if ctx.Err() != nil || errors.Is(failure, errOver) {
 		return 0, ctx.Err()
 	}
+	if j.cluster.IsInterrupted(failure) {
+		return mounts.RetryInterval, nil
+	}
 
 	return waitInterval, j.change(ctx, func(_ *store.Tx, now *model.DataRestore) error {
 		if now.Ended = true; failure != nil {

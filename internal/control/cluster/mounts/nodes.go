@@ -84,11 +84,26 @@ func (j Job) nodes() ([]*model.VM, error) {
 		}
 	}
 
-	if len(all) == 0 {
+	switch {
+	case len(all) == 0 && cl.State == model.ClusterPendingDelete:
+		return nil, model.Errorf(model.CodeConcurrentTask, "cluster %s is being deleted", cl.Name)
+	case len(all) == 0:
 		return nil, why
 	}
-	slices.SortStableFunc(all, func(a, b *model.VM) int { return strings.Compare(a.Pool, b.Pool) })
+
+	slices.SortStableFunc(all, func(a, b *model.VM) int {
+		return cmp.Or(strings.Compare(a.Pool, b.Pool), cmp.Compare(unrest(cl, a), unrest(cl, b)))
+	})
 	return all, nil
+}
+
+// unrest is 1 for a node that has been allowed to go down or to leave.
+func unrest(cl *model.Cluster, v *model.VM) int {
+	if cl.Disruptions.Departure(v.ID).Granted() || cl.Disruptions.Interruption(v.ID).Granted() {
+		return 1
+	}
+
+	return 0
 }
 
 // exit is the failure of a program on a node.
@@ -105,7 +120,7 @@ func (e *exit) Error() string {
 func (j Job) run(ctx context.Context, node *model.VM, stdin io.Reader, stdout io.Writer, argv ...string) error {
 	conn, err := j.Call(ctx, node)
 	if err != nil {
-		return err
+		return j.unlessGone(node, err)
 	}
 
 	var feeding sync.WaitGroup
@@ -125,7 +140,7 @@ func (j Job) run(ctx context.Context, node *model.VM, stdin io.Reader, stdout io
 
 	switch {
 	case errors.Is(err, call.ErrLost):
-		return model.Errorf(model.CodeNodeNotReporting, "the connection to node %s was lost", node.Name).WithAction("try again")
+		return j.unlessGone(node, model.Errorf(model.CodeNodeNotReporting, "the connection to node %s was lost", node.Name).WithAction("try again"))
 	case err != nil, end == call.End{}:
 		return err
 	}

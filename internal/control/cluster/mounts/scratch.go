@@ -52,6 +52,10 @@ func (j Job) Blank(ctx context.Context, d *model.Disk) (*model.Disk, error) {
 			where.Hosts = append(where.Hosts, n.HostID)
 		}
 	}
+	where.Follows = !slices.ContainsFunc(where.Hosts, func(id string) bool {
+		h, err := store.Hosts.Get(j.Store, id)
+		return err == nil && h.State == model.HostReady
+	})
 
 	if _, err := j.disks().Create(ctx, d, where); err != nil {
 		return nil, err

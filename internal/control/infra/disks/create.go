@@ -35,7 +35,7 @@ func (s *Service) Copy(ctx context.Context, source, d *model.Disk) (*model.Task,
 	d.SourceID, d.ProjectID = source.ID, source.ProjectID
 	d.Protected, d.FormerOwners = source.Protected, source.FormerOwners
 	d.Flavor, d.CapacityGB = cmp.Or(d.Flavor, source.Flavor), cmp.Or(d.CapacityGB, source.CapacityGB)
-	beside := placement.Node{Hosts: []string{source.HostID}, Datastore: source.Datastore}
+	beside := placement.Node{Hosts: []string{source.HostID}, Datastore: source.Datastore, Follows: d.IsScratch()}
 	if shared := ledger.SharedDatastore(s.Store, source.HostID, source.Datastore); shared != nil {
 		beside.Datastore = shared.SharedID
 	}

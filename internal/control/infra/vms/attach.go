@@ -39,7 +39,7 @@ func (s *Service) Attach(ctx context.Context, clusterID, id string, op model.VMD
 	if err != nil {
 		return nil, err
 	}
-	node := placement.Node{Name: d.Name, Resources: d.Reserved(), Hosts: []string{v.HostID}, Follows: d.IsDataDisk()}
+	node := placement.Node{Name: d.Name, Resources: d.Reserved(), Hosts: []string{v.HostID}, Follows: d.IsDataDisk() || d.IsScratch()}
 	err = s.Ledger.Place(ctx, placement.Request{Tenant: placement.Tenant{ID: p.Occupant()}, Nodes: []placement.Node{node}}, attach)
 	return task, err
 }
