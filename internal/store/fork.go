@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -11,7 +12,7 @@ import (
 // Fork returns a copy of the store that exists only in memory, for trying changes out. It has no audit
 // log and no finished tasks, which can be most of a store and on which no operation depends.
 //
-// A fork supports only reads and updates. It needs no Close.
+// A fork supports only reads, watches and updates. It needs no Close.
 func (s *Store) Fork() *Store {
 	objects, rev := s.cache.export(func(object any) bool {
 		switch o := object.(type) {
@@ -25,7 +26,7 @@ func (s *Store) Fork() *Store {
 	copied := newCache()
 	copied.tables = newTables()
 	copied.advance(objects, inUse{}, rev)
-	return &Store{log: s.log, cache: copied, fork: &fork{cache: copied, upgraded: s.Upgraded}}
+	return &Store{log: s.log, life: newLifecycle(s.log), cache: copied, fork: &fork{cache: copied, original: s}}
 }
 
 // export returns the selected objects at one revision. It shares their values, which nobody modifies.
@@ -46,8 +47,21 @@ func (c *cache) export(selected func(object any) bool) (objects []change, rev in
 type fork struct {
 	mu    sync.Mutex
 	cache *cache
-	// upgraded is that of the original.
-	upgraded func(context.Context) (bool, error)
+
+	original   *Store
+	isUpgraded atomic.Bool
+}
+
+// upgraded asks the original until that says yes.
+func (f *fork) upgraded(ctx context.Context) (bool, error) {
+	if f.isUpgraded.Load() {
+		return true, nil
+	}
+
+	upgraded, err := f.original.Upgraded(ctx)
+	f.isUpgraded.Store(upgraded && err == nil)
+
+	return upgraded, err
 }
 
 func (f *fork) update(ctx context.Context, fn func(*Tx) error) (Revision, error) {

@@ -11,9 +11,11 @@ import (
 
 	"github.com/pleiad/pleiad/internal/auth/pki"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
+	"github.com/pleiad/pleiad/internal/control/simnode"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/node/bootstrap"
+	"github.com/pleiad/pleiad/internal/rules/addon"
 	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -228,7 +230,11 @@ func (n *node) observe() {
 
 	var seen []plan.Observed
 	for _, o := range n.plan.Observe {
-		seen = append(seen, plan.Observed{ID: o.ID, Output: n.see(o.ID)})
+		if o.ID == addon.Observation {
+			seen = append(seen, simnode.ObserveAddOns(*n.plan)...)
+		} else {
+			seen = append(seen, plan.Observed{ID: o.ID, Output: n.see(o.ID)})
+		}
 	}
 	if !reflect.DeepEqual(seen, n.observed) && len(seen)+len(n.observed) > 0 {
 		n.observed = seen

@@ -26,7 +26,7 @@ func finish(w *world) {
 	// After a fault, an operator does what the cluster's conditions advise.
 	advice := []string{"cluster resume db", "cluster recover db", "cluster resume db", "cluster recover db --backup newest", "cluster resume db"}
 	for _, command := range advice {
-		if (w.harmed || w.delayed) && !isSettled(w) && send(w, "pleiad "+command) == nil {
+		if (w.harmed || w.delayed) && !isSettled(w) && follow(w, "pleiad "+command) == nil {
 			w.wait(patience, isSettled)
 		}
 	}
@@ -36,6 +36,10 @@ func finish(w *world) {
 		_ = send(w, "pleiad cluster delete db") // it may be under way
 		w.wait(patience, isSettled)
 	}
+	if !isSettled(w) { // a volume that has lost its node or its claim stays on its host
+		reopenHosts(w)
+		w.wait(patience, isSettled)
+	}
 	if !isSettled(w) {
 		fail(ruleProgress, "the cluster does not settle:\n%s", describe(w))
 	}
@@ -43,6 +47,18 @@ func finish(w *world) {
 	checkOutcomes(w)
 	audit(w)
 	checkUndo(w)
+}
+
+// follow sends a request. If its refusal advises a smaller control plane instead, it sends that.
+func follow(w *world, line string) error {
+	const shrink = "pleiad cluster resize db --control-plane 1"
+
+	err := send(w, line)
+	if err != nil && strings.Contains(model.AsError(err).Action, shrink) {
+		return send(w, shrink)
+	}
+
+	return err
 }
 
 // reopenHosts cancels evacuations that leave too little room, or that wait for a disk which was set aside.
@@ -77,12 +93,12 @@ func isBeyondRepair(w *world) bool {
 // isSettled reports whether no task runs, and the cluster is deleted or has exactly the wanted nodes, which all serve.
 func isSettled(w *world) bool {
 	cl := w.cluster()
-	if len(openTasks(w)) > 0 || cl == nil {
-		return len(openTasks(w)) == 0
+	if isBusy := len(openTasks(w)) > 0 || hasDataWork(w); isBusy || cl == nil {
+		return !isBusy
 	}
 
 	isAmiss := func(n *node) bool { return !n.wanted || !n.serves() }
-	isIdle := cl.State == model.ClusterReady && len(w.Observer.Observe(cl).Operations) == 0
+	isIdle := cl.State == model.ClusterReady && len(w.Observer.Observe(cl).Operations) == 0 && w.app.isSettled()
 	return isIdle && len(w.voters) == cl.ControlPlane.Count && !slices.ContainsFunc(w.existing(), isAmiss)
 }
 
@@ -145,6 +161,7 @@ func audit(w *world) {
 
 	audited := &controltest.World{T: auditor{w.in.T}, Store: w.store}
 	audited.Audit()
+	auditBackups(w)
 	if open := audited.Unfinished(); open != "" {
 		fail(ruleAudit, "tasks that no user has started are still open: %s", open)
 	}
@@ -165,8 +182,16 @@ func describe(w *world) string {
 	if cl := w.cluster(); cl != nil {
 		fmt.Fprintf(&b, "%+v\n", cl.Disruptions)
 	}
-	for _, t := range openTasks(w) {
-		fmt.Fprintln(&b, controltest.Describe(t))
+	for _, t := range all(w, store.Tasks) {
+		if !t.State.Finished() {
+			fmt.Fprintln(&b, controltest.Describe(t))
+		}
+	}
+	if w.app.claims > 0 {
+		fmt.Fprintf(&b, "the application: %+v, runs %t, frozen %t\n", w.app.objects, w.app.runs(), w.app.frozen)
+	}
+	for _, d := range all(w, store.Disks) {
+		fmt.Fprintf(&b, "disk %s (%s) on %s: %s, of %q, held by %q\n", d.Name, d.VolumeID(), d.Host, d.State, d.ClusterName, d.HeldBy)
 	}
 	for _, n := range w.existing() {
 		fmt.Fprintf(&b, "%s on %s: %s, wanted %t, boot %d, votes %t, %+v\n",

@@ -15,19 +15,36 @@ func (in *installation) explore(seed uint64) result {
 	r := rand.New(rand.NewPCG(seed, 0))
 	p := pick(r, slices.Concat(profiles[:1], profiles[:3], profiles))
 	first := creation(p, pick(r, []int{1, 1, 1, 3, 3, 3, 5}), pick(r, []int{0, 0, 1, 2}))
+	s := chooseScene(p, r)
 
 	return in.run(first, func(w *world) iter.Seq[string] {
-		e := explorer{w: w, r: r, injects: r.IntN(3) == 0, holds: []string{pick(r, holds), pick(r, []string{"boot", "reboot", "start", "drain", "leave"})}}
+		e := explorer{w: w, r: r, scene: s, injects: r.IntN(3) == 0, holds: []string{pick(r, holds), pick(r, []string{"boot", "reboot", "start", "drain", "leave"})}}
 		for len(e.requests) < 2 {
 			e.requests = slices.DeleteFunc(slices.Clone(requests), e.leavesOut)
+		}
+		if s != nil {
+			e.requests = slices.Concat(s.requests, e.requests)
+			e.holds = append(e.holds, pick(r, dataHolds))
 		}
 		return e.lines
 	})
 }
 
+// chooseScene returns nil for a cluster alone.
+func chooseScene(p profile, r *rand.Rand) *scene {
+	switch n := r.IntN(10); {
+	case n == 0:
+		return &vmScene
+	case n < 7 && p.isKubernetes():
+		return &volumeScene
+	}
+	return nil
+}
+
 type explorer struct {
 	w        *world
 	r        *rand.Rand
+	scene    *scene
 	requests []request
 	holds    []string
 	injects  bool
@@ -45,7 +62,9 @@ func (e explorer) leavesOut(r request) bool {
 
 func (e explorer) lines(yield func(string) bool) {
 	var opening []string
-	if e.r.IntN(10) > 0 { // otherwise the moves meet the creation
+	if e.scene != nil {
+		opening = e.scene.opening
+	} else if e.r.IntN(10) > 0 { // otherwise the moves meet the creation
 		opening = []string{"wait 5s", "pleiad cluster backup create db", "wait 5s"}
 	}
 	for _, line := range opening {
@@ -74,6 +93,8 @@ func (e explorer) lines(yield func(string) bool) {
 
 func (e explorer) next() string {
 	switch n := e.r.IntN(100); {
+	case n < 3 && e.scene == &volumeScene:
+		return "kubectl " + pick(e.r, []string{"apply", "delete"})
 	case n < 42:
 		return commandFor(e.w, pick(e.r, e.requests), e.r)
 	case n < 58:

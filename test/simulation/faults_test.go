@@ -22,6 +22,9 @@ const (
 var holds = []string{"boot", "reboot", "start", "join", "drain", "demote", "leave", "remove", "settings", "save", "load", "action",
 	"rehearse", "convert"}
 
+// dataHolds are those of backups and restores of data: their calls to nodes, their calls to hosts, and restic on the server.
+var dataHolds = []string{"call", "host", "restic"}
+
 // faults is what a script has done to the cluster.
 type faults struct {
 	held    map[string]bool
@@ -35,10 +38,13 @@ type faults struct {
 	upgraded bool
 }
 
-func (w *world) onHostCall(_ context.Context, call sim.Call, moment sim.Moment) error {
+func (w *world) onHostCall(ctx context.Context, call sim.Call, moment sim.Moment) error {
 	if w.refusesStarts && call.Op == "StartVM" && moment == sim.Before {
 		w.harm()
 		return model.Errorf(model.CodeHypervisorError, "the VM cannot start")
+	}
+	if moment == sim.Before && call.Op != "Connect" { // other reconcilers would wait for the session
+		return w.pause(ctx, "host")
 	}
 	return nil
 }

@@ -19,7 +19,11 @@ type trust struct {
 }
 
 // keys is what a node's files say, and what its programs have read when they last started.
-type keys struct{ written, loaded trust }
+type keys struct {
+	written, loaded trust
+	// restartedFor is the hash of the last step that has restarted them.
+	restartedFor string
+}
 
 func certificatesIn(content []byte) (all []*x509.Certificate) {
 	for block, rest := pem.Decode(content); block != nil && block.Type == "CERTIFICATE"; block, rest = pem.Decode(rest) {
@@ -51,11 +55,19 @@ func (n *node) noteKeys(s plan.Step) {
 	}
 }
 
-// rekey restarts the program, unless the step only records the keys.
+// rekey restarts the program, unless the step only records the keys. In Kubernetes, the same step waits until it works again.
 func rekey(n *node, s plan.Step) error {
-	if s.Command.Argv[0] != "true" && n.installed {
-		n.starting = true
+	if s.Command.Argv[0] == "true" || !n.installed {
+		return nil
 	}
+
+	if hash := s.Hash(); n.keys.restartedFor != hash {
+		n.starting, n.keys.restartedFor = true, hash
+	}
+	if n.w.profile.isKubernetes() && !n.works() {
+		return errBlocked
+	}
+
 	return nil
 }
 

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"io"
 	"testing"
+	"time"
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
+	"github.com/pleiad/pleiad/internal/control/infra/disks"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/kind/declared"
 	"github.com/pleiad/pleiad/internal/model"
+	"github.com/pleiad/pleiad/internal/store"
 	"github.com/pleiad/pleiad/kinds"
 	"github.com/pleiad/pleiad/nodeimage/archive"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
@@ -56,6 +59,10 @@ var (
 // installation is the state from which each run starts. Runs only read it.
 type installation struct {
 	*controltest.World
+	t *testing.T
+	// state is a copy of the store in memory, because a run's bubble must not call etcd. start is the time of its first move.
+	state   *store.Store
+	start   time.Time
 	library kind.Library
 	// ids are those of the hosts by name, and of the images by kind and version.
 	ids map[string]string
@@ -63,8 +70,8 @@ type installation struct {
 	invitations map[string]string
 }
 
-func install(t testing.TB) *installation {
-	in := &installation{World: controltest.New(t, nil), library: new(declared.Library)}
+func install(t *testing.T) *installation {
+	in := &installation{World: controltest.New(t, nil), t: t, library: new(declared.Library)}
 	in.ids, in.invitations = map[string]string{}, map[string]string{}
 	s, ctx := in.Start(), t.Context()
 	in.SetUp(s, controltest.Memory(1000), hosts...)
@@ -75,6 +82,7 @@ func install(t testing.TB) *installation {
 		in.Done(s.Tenancy.CreateFlavor(ctx, controltest.VMFlavor(name, float64(3+i))))
 	}
 
+	in.Done(s.Tenancy.CreateFlavor(ctx, disks.VolumeFlavor()))
 	in.Done(s.Deployment.UpdateDeployment(ctx, model.DeploymentUpdateSpec{UndoDays: new(model.MaxUndoDays)}))
 
 	for _, p := range profiles {
@@ -89,6 +97,9 @@ func install(t testing.TB) *installation {
 	}
 
 	in.Stop()
+	in.state, in.start = in.Store.Fork(), time.Now().Truncate(24*time.Hour).Add(48*time.Hour)
+	must(in.state.Upgraded(ctx)) // it remembers the answer
+
 	return in
 }
 
@@ -97,7 +108,9 @@ func (in *installation) image(p profile, version string) io.Reader {
 	m := archivetest.Manifest(version)
 	m.Kind, m.Components["etcd-backup"] = p.clusterType, "v2.0.0"
 	m.Components["postgresql-9"] = "9.8"
-	if !p.isKubernetes() {
+	if p.isKubernetes() {
+		m.AddOns = []model.AddOn{{Name: "storage", Version: "v1.0.0", Description: "Volumes"}}
+	} else {
 		m.Definition = must(kinds.Definition(kinds.Folder(p.clusterType)))
 		in.invitations[p.name] = must(kinds.Load(kinds.Folder(p.clusterType))).SampleInvitation()
 	}

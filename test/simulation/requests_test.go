@@ -17,8 +17,10 @@ type request struct {
 	// command follows "pleiad". The result of choose, if any, follows the command.
 	command string
 	choose  func(w *world, r *rand.Rand) string
-	send    func(ctx context.Context, w *world, args []string) (*model.Task, error)
+	send    sender
 }
+
+type sender func(ctx context.Context, w *world, args []string) (*model.Task, error)
 
 var errNoSuchObject = model.Errorf(model.CodeInvalidEntity, "the script names something that does not exist")
 
@@ -85,6 +87,9 @@ func chooseNode(w *world, r *rand.Rand) string {
 }
 
 func chooseHost(w *world, r *rand.Rand) string {
+	if v := w.standalone(); v != nil && r.IntN(2) == 0 {
+		return v.Host
+	}
 	if n := pick(r, w.existing()); n != nil {
 		return n.vm.Host
 	}

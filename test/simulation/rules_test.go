@@ -13,6 +13,7 @@ import (
 // Names of the rules. A script shrinks only to one that breaks the same rule.
 const (
 	ruleData      = "data"
+	ruleContents  = "contents"
 	ruleQuorum    = "quorum"
 	ruleSuccessor = "successor"
 	ruleReason    = "reason"
@@ -183,17 +184,28 @@ func checkTasks(w *world) {
 		}
 		if t.State == model.TaskCompleted {
 			checkLastBackup(w, w.accepted[i])
+			checkRestored(w, w.accepted[i])
 		}
 	}
 }
 
 func isExcused(w *world, line string, t *model.Task) bool {
-	if setsBadValue(w, line) || t.Operation == model.OpCheckUpgrade {
+	if setsBadValue(w, line) || t.Operation == model.OpCheckUpgrade || hasLostItsSource(w, t) {
 		return true
 	}
 	return slices.ContainsFunc(t.Steps, func(s model.Step) bool {
 		return len(s.Errors) > 0 && slices.Contains([]model.Code{model.CodeTaskCanceled, model.CodeConcurrentTask}, s.Errors[0].Code)
 	})
+}
+
+// hasLostItsSource reports whether a user has changed the claim of a backup or a restore of data, or given up the cluster since it began.
+func hasLostItsSource(w *world, t *model.Task) bool {
+	givesUp := func(a accepted) bool {
+		return a.task.ID > t.ID && (a.task.Operation == model.OpRestore || a.task.Operation == model.OpDeleteCluster)
+	}
+	isData := t.Operation == model.OpBackUpData || t.Operation == model.OpRestoreData
+
+	return isData && w.app.claims > 0 && (w.app.claims > 1 || slices.ContainsFunc(w.accepted, givesUp))
 }
 
 func setsBadValue(w *world, line string) bool {

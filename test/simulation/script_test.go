@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -42,6 +44,15 @@ func (in *installation) replay(s script) result {
 
 // run creates a cluster, and plays the lines, which can depend on its state.
 func (in *installation) run(first string, lines func(*world) iter.Seq[string]) (r result) {
+	synctest.Test(in.t, func(*testing.T) {
+		time.Sleep(time.Until(in.start))
+		r = in.runInBubble(first, lines)
+	})
+
+	return r
+}
+
+func (in *installation) runInBubble(first string, lines func(*world) iter.Seq[string]) (r result) {
 	words := strings.Fields(first)
 	dir := must(os.MkdirTemp("", "simulation"))
 	w := newWorld(in, profiles[slices.IndexFunc(profiles, func(p profile) bool { return p.name == words[6] })], dir)
@@ -84,6 +95,8 @@ func play(w *world, line string) error {
 	switch words[0] {
 	case "pleiad":
 		return send(w, line)
+	case "kubectl":
+		return w.app.change(words[1], len(words) > 2)
 	case "work":
 		w.work(must(strconv.Atoi(words[1])), must(strconv.ParseUint(words[2], 10, 64)))
 	case "rounds":
@@ -134,14 +147,14 @@ func inject(w *world, fault, name string) error {
 
 // send makes a request, as one move.
 func send(w *world, line string) (err error) {
-	i := slices.IndexFunc(requests, func(r request) bool { return strings.HasPrefix(line, "pleiad "+r.command) })
-	args := strings.Fields(strings.TrimPrefix(line, "pleiad "+requests[i].command))
+	i := slices.IndexFunc(allRequests, func(r request) bool { return strings.HasPrefix(line, "pleiad "+r.command) })
+	args := strings.Fields(strings.TrimPrefix(line, "pleiad "+allRequests[i].command))
 
 	w.move(func() {
 		before := w.store.Revision()
 		ctx, preview := w.Losses.Watch(context.Background())
 		a := accepted{line: line, acknowledged: w.acknowledged, wasSettled: w.cluster() != nil && isSettled(w)}
-		a.task, err = requests[i].send(ctx, w, args)
+		a.task, err = allRequests[i].send(ctx, w, args)
 
 		switch {
 		case err == nil:

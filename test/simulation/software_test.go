@@ -73,7 +73,7 @@ func (n *node) hasVanished() bool { return !n.w.fleet.Host(n.vm.Host).Has(n.vm.I
 // volume returns the key of the node's data.
 func (n *node) volume() string {
 	for _, d := range n.vm.AttachedDisks {
-		if d.Kind == model.FlavorPersistentDisk {
+		if d.Kind == model.FlavorPersistentDisk && !n.w.profile.isKubernetes() { // those are volumes
 			return d.ID
 		}
 	}

@@ -129,6 +129,9 @@ func drain(n *node, s plan.Step) error {
 	}
 
 	checkDrain(w, subject)
+	if w.app.pod == subject {
+		w.app.deletePod()
+	}
 	if w.primary == subject && n.serves() {
 		w.primary = n
 	}
@@ -210,6 +213,7 @@ func save(n *node, s plan.Step) error {
 	}
 
 	n.w.saved[s.Transfer.BackupID] = n.w.data[n.volume()]
+	n.w.app.savedObjects[s.Transfer.BackupID] = n.w.app.objects
 	return n.w.Backups.StreamBackup(context.Background(), n.vm.ID, s.Transfer.BackupID, strings.NewReader("data"))
 }
 
@@ -230,6 +234,7 @@ func load(n *node, _ plan.Step) error {
 	}
 
 	w.acknowledged = w.extend(n, w.saved[running.BackupID])
+	w.app.load(running.BackupID)
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control"
 	"github.com/pleiad/pleiad/internal/control/base/reconcile"
+	"github.com/pleiad/pleiad/internal/control/cluster/databackups"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
@@ -47,17 +48,23 @@ type world struct {
 	software
 	faults
 	ledger
+	jobs
 	moves int
+
+	app   application
+	hasVM bool
+	contents
 }
 
 func newWorld(in *installation, p profile, dir string) *world {
-	w := &world{in: in, profile: p, store: in.Store.Fork(), fleet: sim.New(), dir: dir}
-	w.now, w.random = time.Now().Truncate(24*time.Hour).Add(48*time.Hour), rand.New(rand.NewPCG(1, 1))
+	w := &world{in: in, profile: p, store: in.state.Fork(), fleet: sim.New(), dir: dir}
+	w.now, w.random = in.start, rand.New(rand.NewPCG(1, 1))
 	w.saved, w.held = map[string]*write{}, map[string]bool{}
-	w.data = map[string]*write{}
+	w.data, w.contents = map[string]*write{}, newContents()
+	w.app = application{w: w, savedObjects: map[string]objects{}}
 	w.fleet.Hook = w.onHostCall
 	for _, name := range hosts {
-		w.fleet.AddHost(name, sim.DefaultFacts(512, 64*controltest.GiB, 1<<50))
+		w.fleet.AddHost(name, sim.DefaultFacts(512, 64*controltest.GiB, 100<<40))
 	}
 
 	w.startServer()
@@ -72,14 +79,23 @@ func (w *world) startServer() {
 	cfg.Store, cfg.Library, cfg.Connectors = w.store, w.in.library, hypervisor.Connectors{"sim": w.fleet}
 	cfg.Clock = func() time.Time { return w.now }
 	cfg.BackupDir, cfg.ChangesDir = w.dir+"/backups", w.dir+"/changes"
+	cfg.ContentsDir, cfg.Restic = w.dir+"/contents", []string{"imitated"}
 
 	w.Controller = control.New(cfg)
 	w.Ledger.Seed = w.random.Uint64
 	w.manual = w.Replicas.NewManual(nil)
 	check(w.Ledger.Refresh())
+
+	w.Repositories.Gateway.Imitation = w.runRestic
+	for _, noun := range w.manual.Nouns() {
+		if backups, ok := noun.(*databackups.Reconciler); ok {
+			backups.Nodes.Call = w.callNode // the restores share it
+		}
+	}
 }
 
 func (w *world) close() {
+	w.endJobs()
 	if w.Controller != nil {
 		w.Sessions.Close()
 	}
@@ -93,12 +109,15 @@ func (w *world) cluster() *model.Cluster {
 
 // move does one thing that is no fault, and checks the rules.
 func (w *world) move(do func()) {
-	before := w.quorum()
+	before, revision := w.quorum(), w.store.Revision()
 	w.moves++
 	w.now = w.now.Add(moveTime)
 
 	do()
 
+	if w.store.Revision() != revision {
+		checkContents(w)
+	}
 	w.followVMs()
 	w.elect()
 	checkMove(w, before)
@@ -110,6 +129,10 @@ func (w *world) round() (moves []func()) {
 		if slices.Contains(skipped, noun.Name()) {
 			continue
 		}
+		if slices.Contains(blocking, noun.Name()) {
+			moves = append(moves, w.passesOf(noun, must(noun.IDs()))...)
+			continue
+		}
 		for _, id := range slices.Compact(must(noun.IDs())) {
 			moves = append(moves, func() { w.reconcile(noun, id) })
 		}
@@ -119,6 +142,13 @@ func (w *world) round() (moves []func()) {
 		if n.boot != 0 {
 			moves = append(moves, n.work, n.observe)
 		}
+	}
+
+	if w.app.claims > 0 {
+		moves = append(moves, w.app.work)
+	}
+	if w.hasVM {
+		moves = append(moves, w.writeInVMs)
 	}
 	return append(moves, w.write)
 }
@@ -134,7 +164,11 @@ func (w *world) reconcile(noun reconcile.Noun, id string) {
 		ctx = untilWrite{ctx, w.store, before}
 	}
 	_, _ = noun.Reconcile(ctx, w.manual.Writer(), id)
+	w.afterPass(before)
+}
 
+// afterPass kills a dying server if the pass has written.
+func (w *world) afterPass(before store.Revision) {
 	if w.store.Revision() == before {
 		return
 	}

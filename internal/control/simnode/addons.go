@@ -7,8 +7,8 @@ import (
 	"github.com/pleiad/pleiad/internal/rules/plan"
 )
 
-// observeAddOns reports that the add-ons in a plan have been applied and are healthy.
-func observeAddOns(p plan.Plan) []plan.Observed {
+// ObserveAddOns reports that the add-ons in a plan have been applied and are healthy.
+func ObserveAddOns(p plan.Plan) []plan.Observed {
 	for _, s := range p.Steps {
 		var requests []addon.Request
 		if len(s.Files) == 0 || s.Files[0].Path != addon.RequestFile || json.Unmarshal(s.Files[0].Content, &requests) != nil {

@@ -131,7 +131,7 @@ func (a *agent) record(s plan.Step, began time.Time, err error) {
 // report sends the node's state. It stops the agent if the controller rejects the node.
 func (a *agent) report(ctx context.Context) {
 	finished := a.finishedLanes()
-	if seen := observeAddOns(finished); seen != nil || len(finished.Steps) == len(a.plan.Steps) {
+	if seen := ObserveAddOns(finished); seen != nil || len(finished.Steps) == len(a.plan.Steps) {
 		a.disk.addOns = seen
 	}
 	if !a.nodes.report(ctx, a.boot, a.disk, a.hash) {

@@ -13,9 +13,9 @@ func (d *driver) SaveDisks(ctx context.Context, vmID string, diskIDs []string, s
 	contents := make([]exported, len(diskIDs))
 	err := d.host.onVM(ctx, "SaveDisks", vmID, func(v *vm) {
 		for i, id := range diskIDs {
-			contents[i].Seen = v.boots
+			contents[i] = exported{v.boots, v.data}
 			if k := d.host.visibleDisks()[id]; k != nil {
-				contents[i].Seen = k.seen
+				contents[i] = exported{k.seen, k.data}
 			}
 		}
 	})
@@ -41,7 +41,7 @@ func (d *driver) LoadVM(ctx context.Context, spec hypervisor.VMSpec, saved hyper
 		}
 	}
 
-	loaded := &vm{spec: spec, power: hypervisor.Stopped, boots: content.Seen}
+	loaded := &vm{spec: spec, power: hypervisor.Stopped, boots: content.Seen, data: content.Data}
 	return d.host.call(ctx, "LoadVM", spec.ID, func() error { return addVM(d.host, loaded) })
 }
 

@@ -14,7 +14,7 @@ func (*Fleet) CopyVM(ctx context.Context, from, to hypervisor.Instance) error {
 		return err
 	}
 	copied := &vm{spec: to.Spec, power: hypervisor.Stopped}
-	if err := source.host.onVM(ctx, "ExportVM", from.Spec.ID, func(v *vm) { copied.boots = v.boots }); err != nil {
+	if err := source.host.onVM(ctx, "ExportVM", from.Spec.ID, func(v *vm) { copied.boots, copied.data = v.boots, v.data }); err != nil {
 		return err
 	}
 	return target.host.call(ctx, "CopyVM", to.Spec.ID, func() error { return addVM(target.host, copied) })

@@ -28,17 +28,17 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 		if spec.Datastore != "" && !slices.ContainsFunc(h.facts.Datastores, func(s model.HostDatastore) bool { return s.Name == spec.Datastore }) {
 			return d.host.errorf("datastore %s not found", spec.Datastore)
 		}
-		seen := 0
+		seen, data := 0, ""
 		if spec.Source != "" {
 			source := h.visibleDisks()[spec.Source]
 			if source == nil {
 				return hypervisor.ErrNotFound
 			}
-			spec.Size, seen = source.spec.Size, source.seen
+			spec.Size, seen, data = source.spec.Size, source.seen, source.data
 		}
 		for _, s := range h.facts.Datastores {
 			if s.Name == spec.Datastore && s.SharedID != "" {
-				h.fleet.shared[spec.ID] = &disk{spec: spec, seen: seen, at: map[string]string{}, sharedID: s.SharedID}
+				h.fleet.shared[spec.ID] = &disk{spec: spec, seen: seen, data: data, at: map[string]string{}, sharedID: s.SharedID}
 				return nil
 			}
 		}
@@ -48,7 +48,7 @@ func (d *driver) CreateDisk(ctx context.Context, spec hypervisor.DiskSpec) error
 		if h.disks == nil {
 			h.disks = map[string]*disk{}
 		}
-		h.disks[spec.ID] = &disk{spec: spec, seen: seen, at: map[string]string{}}
+		h.disks[spec.ID] = &disk{spec: spec, seen: seen, data: data, at: map[string]string{}}
 		h.used.Disk += spec.Size
 		return nil
 	})
@@ -147,12 +147,15 @@ func (d *driver) ExportDisk(ctx context.Context, id string, w io.Writer) error {
 		if len(k.at) > 0 {
 			return d.host.errorf("disk %s is attached to a VM", id)
 		}
-		return json.NewEncoder(w).Encode(exported{k.seen})
+		return json.NewEncoder(w).Encode(exported{k.seen, k.data})
 	})
 }
 
 // exported is the content of a disk.
-type exported struct{ Seen int }
+type exported struct {
+	Seen int
+	Data string `json:",omitempty"`
+}
 
 func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.Reader) error {
 	if !d.host.facts.Supports(model.CapabilityDiskMoves) {
@@ -166,13 +169,13 @@ func (d *driver) ImportDisk(ctx context.Context, spec hypervisor.DiskSpec, r io.
 		return err
 	}
 	return d.host.call(ctx, "ImportDisk", spec.ID, func() error {
-		d.host.visibleDisks()[spec.ID].seen = e.Seen
+		k := d.host.visibleDisks()[spec.ID]
+		k.seen, k.data = e.Seen, e.Data
 		return nil
 	})
 }
 
-// DiskSeen returns how many times VMs have started with a disk, or -1 if the disk does not
-// exist. This number is the only content of a disk.
+// DiskSeen returns how many times VMs have started with a disk, or -1 if the disk does not exist.
 func (h *Host) DiskSeen(id string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()

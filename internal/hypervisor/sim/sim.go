@@ -186,7 +186,8 @@ type vm struct {
 	spec    hypervisor.VMSpec
 	power   hypervisor.PowerState
 	booted  time.Time
-	boots   int    // the only content of its own disks
+	boots   int    // how many times it has started with its own disks
+	data    string // what its guest has written to them
 	stalled string // why the host has paused it
 	console string
 	disc    string             // the disc in its drive
@@ -200,6 +201,7 @@ type disk struct {
 	at       map[string]string // the path in each VM, by VM ID
 	sharedID string            // of its datastore
 	seen     int               // how many times a VM has started with it
+	data     string            // what a guest has written to it
 }
 
 // SetPassword makes the host require a password for new sessions.

@@ -32,11 +32,16 @@ const (
 type Engine struct {
 	// Paths are tried in their order. One without a slash is searched in PATH.
 	Paths []string
+	// Imitation runs instead of the program, if it is set.
+	Imitation Imitation
 
 	mu      sync.Mutex
 	found   Program
 	modTime time.Time
 }
+
+// Imitation stands in for restic in the simulation, which cannot spend a second on each run. input may be nil.
+type Imitation func(ctx context.Context, repository string, args []string, input func(io.Writer) error, output io.Writer) error
 
 // Program is a usable restic.
 type Program struct {
@@ -57,6 +62,10 @@ func Paths() []string {
 
 // Find returns the program. It notices one that is installed or replaced while the server runs.
 func (e *Engine) Find(ctx context.Context) (Program, error) {
+	if e.Imitation != nil {
+		return Program{}, nil
+	}
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
 

@@ -98,6 +98,10 @@ func (s *Session) run(ctx context.Context, input func(io.Writer) error, output i
 	ctx, release := s.Within(ctx)
 	defer release()
 
+	if imitate := s.gateway.Imitation; imitate != nil {
+		return imitate(ctx, s.Location(&url.URL{Scheme: "http", Host: "localhost"}), args, input, output)
+	}
+
 	address, stop, err := s.gateway.listen(ctx)
 	if err != nil {
 		return err

@@ -100,10 +100,10 @@ func (w *sharedWatch[T]) start(ctx context.Context, from store.Source, wg *sync.
 	})
 }
 
-// startWatches starts the watches of all nouns. They run in wg until ctx ends.
-func (s *Session) startWatches(ctx context.Context, wg *sync.WaitGroup) {
+// startWatches starts the watches of nouns. They run in wg until ctx ends.
+func (s *Session) startWatches(ctx context.Context, wg *sync.WaitGroup, nouns []Noun) {
 	all := watches{}
-	for _, n := range s.nouns {
+	for _, n := range nouns {
 		n.Watch(&Waker{session: s, noun: n.Name(), watches: all})
 	}
 	for _, w := range all {

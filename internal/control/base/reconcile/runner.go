@@ -165,7 +165,7 @@ func (s *Session) run(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	})
-	s.startWatches(ctx, &wg)
+	s.startWatches(ctx, &wg, s.nouns)
 	wg.Go(func() { s.claimShards(ctx) })
 	wg.Go(func() { s.recordShards(ctx) })
 	s.queue.serve(ctx, s.cfg.Workers)

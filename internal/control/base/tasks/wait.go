@@ -42,6 +42,10 @@ func blocker(err error) string {
 
 // Await returns an object once it meets a condition, or nil once it is gone.
 func Await[T any](ctx context.Context, from store.Source, c *store.Collection[T], id string, done func(*T) bool) (*T, error) {
+	if yield, ok := ctx.Value(yieldKey{}).(func()); ok {
+		return poll(ctx, from, c, id, done, yield)
+	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	changes := c.Watch(ctx, from, store.WatchOptions{ID: id})
@@ -53,7 +57,32 @@ func Await[T any](ctx context.Context, from store.Source, c *store.Collection[T]
 			return e.New, nil
 		}
 	}
-	return nil, model.Errorf(model.CodeConcurrentTask, "the operation is still in progress").With("id", id).WithAction("repeat the request")
+	return nil, errInProgress(id)
+}
+
+func errInProgress(id string) error {
+	return model.Errorf(model.CodeConcurrentTask, "the operation is still in progress").With("id", id).WithAction("repeat the request")
+}
+
+type yieldKey struct{}
+
+// WithYield makes Await call yield between two looks at the store, instead of watching it.
+// The simulation can then decide when a caller continues.
+func WithYield(ctx context.Context, yield func()) context.Context {
+	return context.WithValue(ctx, yieldKey{}, yield)
+}
+
+func poll[T any](ctx context.Context, from store.Source, c *store.Collection[T], id string, done func(*T) bool, yield func()) (*T, error) {
+	for {
+		if v, err := c.Get(from, id); err != nil || done(v) {
+			return v, store.IgnoreNotFound(err)
+		}
+
+		yield()
+		if ctx.Err() != nil {
+			return nil, errInProgress(id)
+		}
+	}
 }
 
 // UntilGone is the condition for Await that no object meets.
