@@ -622,7 +622,7 @@ targets:
     check: internal/hypervisor/libvirt/{cards.go,passthrough,libvirttest/emulated} internal/testutil/borrowed/ test/kvm/devices_
 
   - target: test-openstack
-    shows: the driver against OpenStack Zed with fake servers; a trial node and PostgreSQL in an emulated one, with encrypted volumes
+    shows: the driver against OpenStack Zed with fake servers; a trial node and PostgreSQL in an emulated one, with encrypted volumes, also behind a floating IP
     protects: platforms
     days: 60
     paths: +drivers
@@ -630,7 +630,8 @@ targets:
     maySkip: /conformance/
     parts:
       - {name: driver, minutes: 8, with: {SKIP: TestOpenStack/cluster}}
-      - {name: emulated, minutes: 12, paths: internal/kind/diskspace/, with: {RUN: TestOpenStack/cluster}}
+      - {name: emulated, minutes: 12, paths: internal/kind/diskspace/, with: {RUN: TestOpenStack/^cluster}}
+      - {name: floating-ip, minutes: 12, paths: "internal/{node/endpoint,control/cluster/endpoints}/", with: {RUN: TestOpenStack/nat-cluster}}
 
   - target: test-ec2
     shows: the driver against moto 5.1, Kubernetes and Swarm in containers behind it, and a trial node and PostgreSQL in an emulated machine

@@ -216,6 +216,8 @@ type HostFacts struct {
 	Tunnels bool `json:"tunnels,omitempty"`
 	// Whether the host can enforce the allowed sources of a VM.
 	RestrictsSources bool `json:"restrictsSources,omitempty"`
+	// Outside addresses that the host can forward to a node. Each can be the endpointHost of one cluster.
+	ForwardedAddresses []string `json:"forwardedAddresses,omitempty"`
 	// PCI devices that the host passes through to VMs. Fixed sizes list their own.
 	Devices []HostDevice `json:"devices,omitempty"`
 	// The only sizes that VMs can have, the smallest first.

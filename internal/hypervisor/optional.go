@@ -61,8 +61,9 @@ type Addresser interface {
 	AssignAddresses(ctx context.Context, spec VMSpec) ([]model.VMNetwork, error)
 }
 
-// Router is implemented by Drivers whose facts say that they route floating addresses. If such a driver
-// is an Addresser, it may also assign the Prefix and the Gateway of the first interface.
+// Router is implemented by Drivers whose facts say that they route floating addresses, or have forwarded ones, which
+// they translate to the VM's own. One of the first sort that is an Addresser may also assign the Prefix and the Gateway
+// of the first interface.
 type Router interface {
 	// RouteFloating makes the network deliver the packets for an address to a VM, and no longer to another
 	// one, even if that is on another host. It refuses an address that is in use outside the VM's installation.

@@ -218,6 +218,8 @@ type HostFacts struct {
 	// NoisyDisks is set if a new disk may not read as zeros. The first node that gets it then clears its start.
 	NoisyDisks bool `json:"noisyDisks,omitempty" client:"-"`
 
+	ForwardedAddresses []string `json:"forwardedAddresses,omitempty" doc:"Outside addresses that the host can forward to a node. Each can be the endpointHost of one cluster."`
+
 	Devices []HostDevice `json:"devices,omitempty" doc:"PCI devices that the host passes through to VMs. Fixed sizes list their own."`
 
 	// Without these, a host makes VMs of any size on its own hardware, and has all capabilities.

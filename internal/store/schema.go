@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -252,6 +253,8 @@ var (
 				return slices.Concat([]string{c.SubnetID}, c.AdditionalSubnetIDs, c.PoolSubnetIDs())
 			},
 			"etcd": func(c *model.Cluster) []string { return []string{c.ProviderID} }, // the cluster whose etcd nodes it uses
+			// Servers of earlier releases do not know this index, and no cluster gets an endpointHost while one runs.
+			"endpointHost": func(c *model.Cluster) []string { return strings.Fields(c.EndpointHost) },
 			"restore": func(c *model.Cluster) []string {
 				if c.Restore == nil {
 					return nil

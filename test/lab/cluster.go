@@ -9,8 +9,8 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 )
 
-// TryHost runs a trial node with the flavor "node", and expects that the given checks pass.
-func (l *Lab) TryHost(t *testing.T, host, subnet string, checks ...string) {
+// TryHost runs a trial node with the flavor "node", and expects that the given checks pass. It returns the report.
+func (l *Lab) TryHost(t *testing.T, host, subnet string, checks ...string) string {
 	t.Helper()
 	report := l.Shell(t, "pleiad -n host check $1 --trial --yes --subnet $2 --flavor node", host, subnet)
 	t.Log(report)
@@ -18,6 +18,8 @@ func (l *Lab) TryHost(t *testing.T, host, subnet string, checks ...string) {
 	for _, check := range checks {
 		Mentions(t, report, "OK\ttrial: "+check+"\t")
 	}
+
+	return report
 }
 
 // CreateCluster creates the cluster "demo" with one node of the flavor "node", and waits until it is READY.
@@ -40,9 +42,9 @@ func (l *Lab) CreateCluster(t *testing.T, flags ...string) {
 
 // UseDatabase creates PostgreSQL as the cluster "demo", and writes a row through the cluster's address.
 // It returns a text that is then on the data disk, which has 2 GB.
-func (l *Lab) UseDatabase(t *testing.T, subnet string) string {
+func (l *Lab) UseDatabase(t *testing.T, subnet string, flags ...string) string {
 	t.Helper()
-	l.CreateCluster(t, "--type", "postgresql", "--data-disk-size", "2", "--subnet-id", subnet)
+	l.CreateCluster(t, append(flags, "--type", "postgresql", "--data-disk-size", "2", "--subnet-id", subnet)...)
 
 	text := rand.Text()
 	Mentions(t, l.Shell(t, `pleiad cluster connect demo -- -c "CREATE TABLE notes AS SELECT '$1' AS body" -c 'TABLE notes'`, text), text)

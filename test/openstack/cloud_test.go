@@ -2,6 +2,7 @@ package openstack
 
 import (
 	"cmp"
+	"context"
 	"embed"
 	"encoding/json"
 	"fmt"
@@ -153,6 +154,14 @@ func (s session) request(t *testing.T, method, service, path, body string, args 
 func (s session) get(t *testing.T, service, path string) string {
 	t.Helper()
 	return s.request(t, http.MethodGet, service, path, "")
+}
+
+// read is like get for a goroutine that outlasts the test's context.
+func (s session) read(ctx context.Context, service, path string, answer any) error {
+	url := s.cloud.internal(service) + services[service].api + path
+	_, err := s.provider.Request(ctx, http.MethodGet, url, &gophercloud.RequestOpts{JSONResponse: answer}) //nolint:bodyclose // the library closes it
+
+	return err
 }
 
 // ids returns those of the objects in an answer, which has one or a list.

@@ -2,6 +2,7 @@ package openstack
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/pleiad/pleiad/test/lab"
@@ -9,9 +10,8 @@ import (
 
 const bridge, tap = "plstack0", "plstack1"
 
-// testCluster follows the guide, with a trial node and then a database. Each is an emulated machine that boots from
-// Glance's image and Nova's config drive, and whose volumes are encrypted.
-func testCluster(t *testing.T, p project) {
+// startPleiad follows the guide up to the first cluster. flags are those of the host.
+func (p project) startPleiad(t *testing.T, flags ...string) *cloud {
 	c, target := p.cloud, p.target(t, "member")
 	lab.CreateBridge(t, bridge, tap, p.subnet+".1/24")
 	c.AddEmulator(t)
@@ -20,12 +20,20 @@ func testCluster(t *testing.T, p project) {
 	c.Values["KEYSTONE_URL"], c.Values["CREDENTIAL"], c.Values["SECRET"] = "https://"+target.Address, target.Username, target.Password
 	c.Render(t, "clouds.yaml")
 	t.Log(c.Shell(t, `pleiad host check --clouds-file clouds.yaml --fingerprint $1
-		pleiad -n host create --name cloud --clouds-file clouds.yaml --fingerprint $1
+		pleiad -n host create --name cloud --clouds-file clouds.yaml --fingerprint $1 $4
 		pleiad -n image create "$2" --name postgresql
 		pleiad -n subnet create --name cloud --portgroups nodes --cidr $3.0/24 --gateway $3.1 --dns $3.1 --range $3.100-$3.199
 		pleiad -n flavor create --name node --kind vm --cost 'vm.cpu 2, vm.memory 2 GB'
 		pleiad host check cloud
-		pleiad host show cloud`, target.Fingerprint, os.Getenv("PLEIAD_POSTGRESQL_IMAGE"), p.subnet))
+		pleiad host show cloud`, target.Fingerprint, os.Getenv("PLEIAD_POSTGRESQL_IMAGE"), p.subnet, strings.Join(flags, " ")))
+
+	return c
+}
+
+// testCluster runs a trial node and then a database. Each is an emulated machine that boots from Glance's image and
+// Nova's config drive, and whose volumes are encrypted.
+func testCluster(t *testing.T, p project) {
+	c := p.startPleiad(t)
 	c.TryHost(t, "cloud", "cloud", "image", "start", "report", "disk", "floating address", "deletion")
 	p.isEmpty(t)
 

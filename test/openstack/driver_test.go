@@ -32,6 +32,7 @@ func TestOpenStack(t *testing.T) {
 		{"bad-input", testBadInput, false}, {"quotas", testQuotas, false}, {"node", testNode, true}, {"faults", testFaults, false},
 		{"shared-network", testSharedNetwork, false}, {"limits", testLimits, true}, {"outages", testOutages, false},
 		{"proxy", testProxy, false}, {"conformance", testConformance, false}, {"cluster", testCluster, true},
+		{"floating-ips", testFloatingIPs, false}, {"nat-cluster", testClusterBehindNAT, false},
 	} {
 		t.Run(each.name, func(t *testing.T) { each.test(t, c.addProject(t, each.name, each.floats)) })
 	}

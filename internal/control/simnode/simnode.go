@@ -59,6 +59,8 @@ type Nodes struct {
 	Observe func() []plan.Observed
 	// Addresses, if set, returns the addresses that a node reports.
 	Addresses func(node bootstrap.Bootstrap) []string
+	// Serves, if set, says whether a node reports that it serves its cluster's endpointHost.
+	Serves func(node bootstrap.Bootstrap) bool
 
 	mu    sync.Mutex
 	disks map[string]*disk
@@ -202,6 +204,9 @@ func (n *Nodes) report(ctx context.Context, boot bootstrap.Bootstrap, d *disk, h
 		Facts: plan.Facts{AgentVersion: "sim", Revision: model.NodeRevision, Hostname: boot.Hostname}}
 	if n.Addresses != nil {
 		r.Facts.Addresses = n.Addresses(boot)
+	}
+	if n.Serves != nil {
+		r.Facts.Target = &plan.TargetState{Serves: n.Serves(boot), Dropped: !n.Serves(boot)}
 	}
 	if n.Observe != nil {
 		r.Observed = n.Observe()

@@ -88,7 +88,7 @@ func checkDeclarations(s *suite, f model.HostFacts) {
 	if _, ok := s.Driver.(hypervisor.Addresser); s.assigns() && !ok {
 		s.Error("the host assigns addresses, but its driver is no Addresser")
 	}
-	if _, ok := s.Driver.(hypervisor.Router); f.RoutesFloating && !ok {
+	if _, ok := s.Driver.(hypervisor.Router); (f.RoutesFloating || len(f.ForwardedAddresses) > 0) && !ok {
 		s.Error("the host routes floating addresses, but its driver is no Router")
 	}
 	if f.AssignsAddresses && f.AssignsMACs {

@@ -45,6 +45,7 @@ type Driver struct {
 var (
 	_ hypervisor.Addresser = (*Driver)(nil)
 	_ hypervisor.Filters   = (*Driver)(nil)
+	_ hypervisor.Router    = (*Driver)(nil)
 )
 
 // Close implements hypervisor.Driver.

@@ -126,7 +126,12 @@ func (c *cloud) addOffers(ctx context.Context, f *model.HostFacts) error {
 	if err != nil {
 		return err
 	}
-	f.Networks = slices.Sorted(maps.Keys(networks))
+
+	f.Networks, f.ForwardedAddresses = slices.Sorted(maps.Keys(networks)), c.settings.floatingIPs
+	if len(f.ForwardedAddresses) > 0 && c.neutron.forbidsPairs(networks) { // without them, the policy is worth a try
+		f.Unsupported = append(f.Unsupported, model.CapabilityFloatingAddresses)
+	}
+
 	offered, err := c.flavors(ctx)
 	for _, name := range slices.Sorted(maps.Keys(offered)) {
 		flavor := offered[name]

@@ -47,7 +47,8 @@ func (Connector) Inspect(ctx context.Context, t hypervisor.Target) (model.HostRe
 		run  func(context.Context) error
 	}{
 		{"credential", in.checkCredential}, {"zones", in.checkZones}, {"flavors", in.checkFlavors}, {"networks", in.checkNetworks},
-		{"security group", in.checkGroup}, {"volumes", in.checkVolumes}, {"quota", in.checkQuotas},
+		{"floating IPs", in.checkFloatingIPs}, {"security group", in.checkGroup}, {"volumes", in.checkVolumes},
+		{"quota", in.checkQuotas},
 	} {
 		if err := c.call(ctx, "check the "+check.name, queryTimeout, check.run); ctx.Err() != nil {
 			return in.HostReport, err
@@ -136,7 +137,7 @@ func (in *inspection) checkNetworks(ctx context.Context) error {
 		case len(own) != 1:
 			in.Add("networks", model.SeverityWarning, "use a network with exactly one", "network %s has %s for IPv4", name, model.Count(len(own), "subnet"))
 			continue
-		case n.ProjectID != in.project.ID:
+		case n.ProjectID != in.project.ID && len(in.settings.floatingIPs) == 0:
 			in.Add("networks", model.SeverityWarning, "find out with 'pleiad host check HOST --trial'; if it does, "+ownNetwork,
 				"network %s belongs to another project, so Neutron may refuse the floating address that a control plane needs", name)
 		}

@@ -75,7 +75,8 @@ func addressesOf(pairs []ports.AddressPair) (sorted []string) {
 	return sorted
 }
 
-const ownNetwork = "use a network of the project, give clusters an --endpoint-host, or run only workers in this one; see /manual/hosts/openstack on the server"
+const ownNetwork = "use a network of the project, give clusters one of the host's floating-ips or a load balancer as their --endpoint-host, " +
+	"or run only workers in this one; see /manual/hosts/openstack on the server"
 
 // explainPort names what to change if Neutron refuses the way in which a port filters. Another attempt would not help.
 func (api neutron) explainPort(n model.VMNetwork, err error) error {

@@ -2,6 +2,7 @@ package openstack
 
 import (
 	"cmp"
+	"net/netip"
 	"strings"
 
 	"github.com/pleiad/pleiad/internal/hypervisor/driverkit"
@@ -21,9 +22,11 @@ var (
 	interfaceSetting  = model.HostSetting{Key: "interface", Help: "Endpoints of the catalog: public (default) or internal"}
 	pathSetting       = model.HostSetting{Key: "identity-path", Help: "Path of Keystone's API (default: /v3 or /identity/v3)"}
 
+	floatingIPsSetting = model.HostSetting{Key: "floating-ips", List: true, Help: "Floating IPs that clusters may have as their endpoint"}
+
 	allSettings = []model.HostSetting{
 		projectSetting, regionSetting, zoneSetting, networksSetting, flavorsSetting,
-		volumeTypeSetting, volumeZoneSetting, groupSetting, interfaceSetting, pathSetting,
+		volumeTypeSetting, volumeZoneSetting, groupSetting, floatingIPsSetting, interfaceSetting, pathSetting,
 	}
 )
 
@@ -33,6 +36,7 @@ type settings struct {
 	volumeType, volumeZone, group string
 	endpoints                     string
 	networks, flavors, paths      []string
+	floatingIPs                   []string
 }
 
 func settingsOf(metadata map[string]string) (settings, error) {
@@ -45,6 +49,15 @@ func settingsOf(metadata map[string]string) (settings, error) {
 	if path := get(pathSetting); path != "" {
 		s.paths = []string{"/" + strings.Trim(path, "/") + "/"}
 	}
+
+	for _, text := range driverkit.List(get(floatingIPsSetting)) {
+		if address, err := netip.ParseAddr(text); err != nil || !address.Is4() {
+			return s, model.Errorf(model.CodeHostDriver, "the setting %s must list IPv4 addresses (was %q)", floatingIPsSetting.Key, model.Clip(text)).
+				WithAction("correct it with the addresses from 'openstack floating ip list'")
+		}
+		s.floatingIPs = append(s.floatingIPs, text)
+	}
+
 	var err error
 	if s.endpoints, err = input.Keyword(cmp.Or(get(interfaceSetting), "public"), "public", "internal"); err != nil {
 		return s, model.Errorf(model.CodeHostDriver, "the setting %s: %v", interfaceSetting.Key, err).WithAction("correct it, or omit it")

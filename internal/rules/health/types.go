@@ -128,7 +128,7 @@ var Types = []Type{
 		Action:  "publish ports with mode=host, and create services with --endpoint-mode dnsrr",
 	},
 	{
-		Name: "AddressRouted", Of: "cluster on [EC2](../hosts/ec2.md#limits)",
+		Name: "AddressRouted", Of: "cluster on [EC2](../hosts/ec2.md#limits), or with a [floating IP](../hosts/openstack.md#floating-ips)",
 		Meaning: "The host refuses to route the cluster's address. When True, the message names the node that it was last routed to. That node's VM has the condition too.",
 		Action:  "ask an operator to run 'pleiad host check HOST'",
 	},

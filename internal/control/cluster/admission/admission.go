@@ -55,7 +55,7 @@ func (c *Planner) NewCluster(ctx context.Context, p *model.Project, spec model.C
 	} else if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(checkRules(r), checkServers(ctx, r)); err != nil {
+	if err := cmp.Or(checkRules(r), checkServers(ctx, r), requireForwarded(r), checkForwarded(r.Store, r)); err != nil {
 		return nil, err
 	}
 

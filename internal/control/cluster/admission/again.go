@@ -15,6 +15,7 @@ func (c *Planner) Again(p *model.Project, cl *model.Cluster) (*Request, error) {
 	property := AddressProperty(kind.EndpointAddress)
 	address := cl.ExtendedProperties[property]
 	delete(cl.ExtendedProperties, property)
+	keepForwarded(c.Store, cl)
 
 	subnet, err := subnets.Lookup(c.Store, p, cl.SubnetID)
 	if err != nil {

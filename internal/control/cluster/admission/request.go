@@ -224,6 +224,9 @@ func (r *Request) placement() placement.Request {
 		}
 		node.MustSpread = n.SpreadBy != "" && (n.Pool == "" || n.Pool == model.ServiceGroup)
 		r.Disks.Require(n, &node)
+		if n.Pool == "" && len(node.Hosts) == 0 {
+			node.Hosts = controlHosts(r)
+		}
 		out.Nodes = append(out.Nodes, node)
 	}
 	return out
@@ -261,6 +264,9 @@ func (r *Request) Reserve(tx *store.Tx, places []placement.Placement, names ...s
 		return err
 	}
 	if err := checkExistence(tx, r); err != nil {
+		return err
+	}
+	if err := checkForwarded(tx, r); err != nil {
 		return err
 	}
 	places, ofDisks := r.Disks.Split(r.nodes, places)

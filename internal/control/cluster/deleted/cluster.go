@@ -1,6 +1,7 @@
 package deleted
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -143,7 +144,8 @@ func (r request) warnings(cl *model.Cluster, from source) (all []model.Error) {
 	}
 
 	property := admission.AddressProperty(kind.EndpointAddress)
-	if old := r.kept.Cluster.ExtendedProperties[property]; old != cl.ExtendedProperties[property] {
+	endpointOf := func(c *model.Cluster) string { return cmp.Or(c.EndpointHost, c.ExtendedProperties[property]) }
+	if old := endpointOf(r.kept.Cluster); old != endpointOf(cl) {
 		warn("give your applications the endpoint from 'pleiad cluster show "+cl.Name+"'", "cluster %s gets a new address, because %s is not free", cl.Name, old)
 	}
 	return append(all, from.warnings...)

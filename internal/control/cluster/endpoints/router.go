@@ -4,6 +4,9 @@
 // Each such node gives itself the address while its kind's check passes, and reports its addresses. The
 // Router picks one of these nodes and tells its host. Nodes therefore need no credentials of the host, but
 // the address moves only while a server runs.
+//
+// The same goes for an endpointHost that the host forwards to the node's own address. The nodes then report whether they
+// serve, as they do for a load balancer.
 package endpoints
 
 import (
@@ -57,16 +60,39 @@ func (r *Router) Name() string { return "endpoints" }
 // Place implements reconcile.Noun.
 func (r *Router) Place(id string) (string, bool) { return id, true }
 
-// isRouted reports whether a VM is a node to which its host can route floating addresses.
-func isRouted(v *model.VM) bool {
-	return v != nil && v.IsNode() && len(v.Networks) > 0 && v.Networks[0].Routed && len(v.Networks[0].Floating) > 0
+// addressesOf returns those of its cluster that a node's host can deliver to it.
+func (r *Router) addressesOf(v *model.VM) []string {
+	if v == nil || !v.IsNode() || len(v.Networks) == 0 {
+		return nil
+	}
+	if v.Networks[0].Routed {
+		return v.Networks[0].Floating
+	}
+
+	h, err := store.Hosts.Get(r.Store, v.HostID)
+	if err != nil || len(h.Facts.ForwardedAddresses) == 0 || v.Pool != "" {
+		return nil
+	}
+
+	cl, err := store.Clusters.Get(r.Store, v.ClusterID)
+	if err != nil || !slices.Contains(h.Facts.ForwardedAddresses, cl.EndpointHost) {
+		return nil
+	}
+
+	return []string{cl.EndpointHost}
+}
+
+func (r *Router) isRouted(v *model.VM) bool { return len(r.addressesOf(v)) > 0 }
+
+func isTarget(report *plan.Report) bool {
+	return report.Facts.Target != nil && report.Facts.Target.Serves
 }
 
 // IDs implements reconcile.Noun.
 func (r *Router) IDs() (ids []string, err error) {
 	all, _, err := store.VMs.List(r.Store, store.Query{})
 	for _, v := range all {
-		if isRouted(v) {
+		if r.isRouted(v) {
 			ids = append(ids, v.ClusterID)
 		}
 	}
@@ -77,20 +103,26 @@ func (r *Router) IDs() (ids []string, err error) {
 // Watch implements reconcile.Noun.
 func (r *Router) Watch(w *reconcile.Waker) {
 	reconcile.Follow(w, store.VMs, func(e store.Event[model.VM]) {
-		if isRouted(e.Old) && e.New == nil { // its deletion may have removed the route of its successor
+		if r.isRouted(e.Old) && e.New == nil { // its deletion may have removed the route of its successor
 			r.confirmed.Delete(e.Old.ClusterID)
 		}
-		if isRouted(e.Old) && (e.New == nil || isUp(e.Old) != isUp(e.New)) {
+		if r.isRouted(e.Old) && (e.New == nil || isUp(e.Old) != isUp(e.New)) {
 			w.Wake(e.Old.ClusterID)
 		}
 	})
 	reconcile.Follow(w, nodes.Reports, func(e store.Event[plan.Report]) {
-		if e.New == nil || e.Old != nil && slices.Equal(e.Old.Facts.Addresses, e.New.Facts.Addresses) {
+		if e.New == nil || e.Old != nil && slices.Equal(e.Old.Facts.Addresses, e.New.Facts.Addresses) && isTarget(e.Old) == isTarget(e.New) {
 			return
 		}
-		if v, err := store.VMs.Get(r.Store, e.ID); err == nil && isRouted(v) {
+		if v, err := store.VMs.Get(r.Store, e.ID); err == nil && r.isRouted(v) {
 			w.Wake(v.ClusterID)
 		}
+	})
+	reconcile.Follow(w, store.Hosts, func(e store.Event[model.Host]) {
+		if e.Old == nil || e.New == nil || slices.Equal(e.Old.Facts.ForwardedAddresses, e.New.Facts.ForwardedAddresses) {
+			return
+		}
+		reconcile.WakeAll(w, store.Clusters, func(cl *model.Cluster) string { return cl.ID })
 	})
 }
 
@@ -103,10 +135,14 @@ func receives(v *model.VM) bool {
 // Reconcile implements reconcile.Noun.
 func (r *Router) Reconcile(ctx context.Context, w *reconcile.Writer, id string) (time.Duration, error) {
 	all, _, err := store.VMs.List(r.Store, store.Query{Index: "clusterId", Value: id})
-	if err != nil || !slices.ContainsFunc(all, isRouted) {
-		r.confirmed.Delete(id)
+	if err != nil {
 		return 0, err
 	}
+	if !slices.ContainsFunc(all, r.isRouted) {
+		r.confirmed.Delete(id)
+		return 0, r.withdraw(ctx, w, id)
+	}
+
 	chosen, found := choose(r.candidates(all))
 	if !found || chosen.receives && r.isConfirmed(id, chosen.vm) {
 		return lookEvery, nil
@@ -122,12 +158,35 @@ func (r *Router) Reconcile(ctx context.Context, w *reconcile.Writer, id string) 
 	return lookEvery, nil // a backoff after a failure would delay the next failover
 }
 
+// withdraw removes the condition from a cluster whose address no host forwards any more.
+func (r *Router) withdraw(ctx context.Context, w *reconcile.Writer, id string) error {
+	if cl, err := store.Clusters.Get(r.Store, id); err != nil || cl.EndpointHost == "" || !slices.ContainsFunc(cl.Conditions, isAboutRoute) {
+		return store.IgnoreNotFound(err)
+	}
+
+	return w.Update(ctx, func(tx *store.Tx) error {
+		cl, err := store.Clusters.Get(tx, id)
+		if err != nil {
+			return store.IgnoreNotFound(err)
+		}
+		if err := markReceiver(tx, &model.VM{ClusterID: id}, model.Condition{}); err != nil {
+			return err
+		}
+
+		cl.Conditions = slices.DeleteFunc(cl.Conditions, isAboutRoute)
+
+		return store.Clusters.Put(tx, cl)
+	})
+}
+
+func isAboutRoute(c model.Condition) bool { return c.Type == ConditionRouted }
+
 func (r *Router) candidates(all []*model.VM) (out []candidate) {
 	for _, v := range all {
 		report, err := nodes.Reports.Get(r.Store, v.ID)
-		if err == nil && isRouted(v) && isUp(v) {
+		if addresses := r.addressesOf(v); err == nil && len(addresses) > 0 && isUp(v) {
 			out = append(out, candidate{
-				vm: v, serves: slices.Contains(report.Facts.Addresses, v.Networks[0].Floating[0]), receives: receives(v),
+				vm: v, serves: slices.Contains(report.Facts.Addresses, addresses[0]) || isTarget(report), receives: receives(v),
 				silence: time.Duration(r.Tracker.Silent(v.ID, r.Now())) * time.Millisecond,
 			})
 		}
@@ -161,7 +220,7 @@ func (r *Router) route(ctx context.Context, v *model.VM) error {
 		return model.Errorf(model.CodeUnsupported, "the driver of host %s cannot route addresses, although its facts say so", v.Host)
 	}
 
-	for _, text := range v.Networks[0].Floating {
+	for _, text := range r.addressesOf(v) {
 		address, err := netip.ParseAddr(text)
 		if err != nil {
 			return err
@@ -181,7 +240,7 @@ func (r *Router) record(tx *store.Tx, to *model.VM, failure error) error {
 	if err != nil {
 		return store.IgnoreNotFound(err)
 	}
-	route := strings.Join(to.Networks[0].Floating, ", ") + " to node " + to.Name
+	route := strings.Join(r.addressesOf(to), ", ") + " to node " + to.Name
 	cond := model.Condition{Type: ConditionRouted, Status: "True", Reason: "Routed", Message: "the host routes " + route, Time: r.Now()}
 	if failure != nil {
 		cause := r.Explain(failure)
@@ -208,7 +267,7 @@ func markReceiver(tx *store.Tx, to *model.VM, cond model.Condition) error {
 		if receives(v) == (v.ID == to.ID) {
 			continue
 		}
-		v.Conditions = slices.DeleteFunc(slices.Clone(v.Conditions), func(c model.Condition) bool { return c.Type == ConditionRouted })
+		v.Conditions = slices.DeleteFunc(slices.Clone(v.Conditions), isAboutRoute)
 		if v.ID == to.ID {
 			v.Conditions = append(v.Conditions, cond)
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/infra/hosts"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/hypervisor"
@@ -29,6 +30,8 @@ const (
 	port = "6443"
 	// dialTimeout allows for a cloud whose new route takes some seconds.
 	dialTimeout = 15 * time.Second
+	// forwardTimeout allows for a cloud's router, which refuses connections until it has its new rule.
+	forwardTimeout = time.Minute
 )
 
 var errStranger = errors.New("another machine has answered")
@@ -37,7 +40,10 @@ var errStranger = errors.New("another machine has answered")
 // it is enough that the node reaches the server from that address.
 func (p *pass) reachFloating(ctx context.Context) (outcome, error) {
 	address := p.trial.Floating
-	if address == "" {
+	switch {
+	case address == "" && len(p.host.Facts.ForwardedAddresses) > 0:
+		return p.reachForwarded(ctx)
+	case address == "":
 		return passed("not tried: the host has no " + model.CapabilityFloatingAddresses.Title()), nil
 	}
 
@@ -50,11 +56,11 @@ func (p *pass) reachFloating(ctx context.Context) (outcome, error) {
 		if result == nil {
 			return waiting("the node takes " + address), err
 		}
-		if err := p.route(ctx); err != nil {
+		if err := p.route(ctx, address); err != nil {
 			return failed(p.Explain(err)), nil
 		}
 
-		switch err := p.greet(ctx, result.Output); {
+		switch err := p.greet(ctx, address, address, result.Output); {
 		case err == nil:
 			return passed("the server has reached the node at " + address), nil
 		case errors.Is(err, errStranger):
@@ -72,15 +78,48 @@ func (p *pass) reachFloating(ctx context.Context) (outcome, error) {
 	}
 
 	done := passed("the node has reached the server from " + address)
-	done.problem = model.Errorf(model.CodeInvalidNetworkConfig, "the server cannot connect to port %s of %s", port, address).
-		WithAction("the server does not need that, but check that users have a route to the subnet, and that firewalls admit them")
+	done.problem = errNoRoute(address)
 
 	return done, nil
 }
 
+// reachForwarded borrows an address that no cluster has. The deletion of the node gives it back.
+func (p *pass) reachForwarded(ctx context.Context) (outcome, error) {
+	own := p.node.Networks[0].IPAddress
+	result, err := p.run(ctx, script("listen", "Listen for the forwarded address", listenScript, own, own, port, p.trial.ID))
+	if result == nil {
+		return waiting("the node begins to listen"), err
+	}
+
+	address := ledger.FreeForwarded(p.Store, p.host)
+	if address == "" {
+		return passed("not tried: clusters have all addresses that the host forwards"), nil
+	}
+	if err := p.route(ctx, address); err != nil {
+		return failed(p.Explain(err)), nil
+	}
+
+	switch err := p.greet(ctx, address, own, result.Output); {
+	case err == nil:
+		return passed("the server has reached the node at " + address), nil
+	case p.age < forwardTimeout:
+		return waiting("the server cannot connect to " + address + " yet"), nil
+	}
+
+	done := passed("the host has accepted the order to forward " + address)
+	done.problem = errNoRoute(address)
+
+	return done, nil
+}
+
+func errNoRoute(address string) *model.Error {
+	return model.Errorf(model.CodeInvalidNetworkConfig, "the server cannot connect to port %s of %s", port, address).
+		WithAction("the server does not need that, but check that users have a route to it, and that firewalls admit them")
+}
+
 // route tells a host whose network carries no VRRP where the address is.
-func (p *pass) route(ctx context.Context) error {
-	if !p.node.Networks[0].Routed {
+func (p *pass) route(ctx context.Context, address string) error {
+	if address == p.trial.Floating && !p.node.Networks[0].Routed {
 		return nil
 	}
 
@@ -93,21 +132,20 @@ func (p *pass) route(ctx context.Context) error {
 			return model.Errorf(model.CodeUnsupported, "the driver of host %s cannot route addresses, although its facts say so", p.host.Title())
 		}
 
-		return router.RouteFloating(ctx, p.node.Instance(), netip.MustParseAddr(p.trial.Floating))
+		return router.RouteFloating(ctx, p.node.Instance(), netip.MustParseAddr(address))
 	})
 }
 
-// greet connects to the floating address if the node says that it listens there, and expects the trial's id.
-func (p *pass) greet(ctx context.Context, listensAt string) error {
-	endpoint := net.JoinHostPort(p.trial.Floating, port)
-	if strings.TrimSpace(listensAt) != endpoint {
-		return fmt.Errorf("the node does not listen at %s", endpoint)
+// greet connects to an address if the node says that it listens where the packets arrive, and expects the trial's id.
+func (p *pass) greet(ctx context.Context, address, arrivesAt, listensAt string) error {
+	if strings.TrimSpace(listensAt) != net.JoinHostPort(arrivesAt, port) {
+		return fmt.Errorf("the node does not listen at %s", arrivesAt)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 
-	conn, err := p.Dial(ctx, "tcp", endpoint)
+	conn, err := p.Dial(ctx, "tcp", net.JoinHostPort(address, port))
 	if err != nil {
 		return err
 	}

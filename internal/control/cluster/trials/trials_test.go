@@ -282,6 +282,28 @@ func TestFloatingAddress(t *testing.T) {
 	})
 }
 
+func TestForwardedAddress(t *testing.T) {
+	const address = "203.0.113.7"
+	forwards := func(_ *controltest.World, f *model.HostFacts) {
+		f.Unsupported, f.ForwardedAddresses = []model.Capability{model.CapabilityFloatingAddresses}, []string{address}
+	}
+
+	t.Run("it arrives", func(t *testing.T) {
+		l := newLab(t, forwards)
+		task := l.try()
+		expectPassed(t, task)
+		if got := stepOf(task, model.StepTrialFloating); !strings.HasSuffix(got.Progress, "node at "+address) || l.host.Receiver(address) == "" {
+			t.Errorf("got %+v, want a connection to the forwarded address", got)
+		}
+	})
+
+	t.Run("the host refuses", func(t *testing.T) {
+		l := newLab(t, forwards)
+		l.SetHook(failing("RouteFloating", model.Errorf(model.CodeHypervisorError, "there is no router")))
+		expectFailure(t, l.try(), model.StepTrialFloating, "there is no router")
+	})
+}
+
 func TestTrialLeavesAMachineFree(t *testing.T) {
 	l := newLab(t, func(w *controltest.World, f *model.HostFacts) {
 		w.Fleet.TrialCost = "reboot the machine"

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/cluster/admission"
 	"github.com/pleiad/pleiad/internal/input"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/rules/addon"
 	"github.com/pleiad/pleiad/internal/rules/option"
+	"github.com/pleiad/pleiad/internal/store"
 )
 
 // change is what a request makes of a cluster.
@@ -38,19 +40,26 @@ func newChange(k model.ClusterKind, cl *model.Cluster, spec model.ClusterUpdateS
 		c.setPools(spec.Pools),
 		c.setFlavors(spec),
 		option.Apply(k, c.after, spec.ClusterOptionChanges),
-		c.checkEndpoint(),
 		c.setDisks(spec),
 	)
 }
 
 // checkEndpoint lets the user's own endpoint change, but neither come nor go: the nodes are built for one kind of endpoint.
-func (c *change) checkEndpoint() error {
-	if (c.before.EndpointHost == "") == (c.after.EndpointHost == "") {
-		return nil
+// An address that a host forwards stays with its cluster, as a floating one does.
+func (c *change) checkEndpoint(r store.Reader) error {
+	const createAnother = "create another cluster from its backup, with 'pleiad cluster create --from-backup %s'"
+
+	switch was, host := c.before.EndpointHost, c.after.EndpointHost; {
+	case was == host:
+	case was == "" || host == "":
+		return model.Errorf(model.CodeUnsupported, "endpointHost: cluster %s cannot switch between a floating address and an endpoint of your own", c.before.Name).
+			WithAction(createAnother, c.before.Name)
+	case len(ledger.Forwarders(r, was))+len(ledger.Forwarders(r, host)) > 0:
+		return model.Errorf(model.CodeUnsupported, "endpointHost: cluster %s can neither get nor give up an address that a host forwards", c.before.Name).
+			WithAction(createAnother, c.before.Name)
 	}
 
-	return model.Errorf(model.CodeUnsupported, "endpointHost: cluster %s cannot switch between a floating address and an endpoint of your own", c.before.Name).
-		WithAction("create another cluster from its backup, with 'pleiad cluster create --from-backup %s'", c.before.Name)
+	return nil
 }
 
 func (c *change) setSettings(values map[string]string) error {

@@ -90,6 +90,9 @@ func (u Updater) plan(r store.Reader, id string, spec model.ClusterUpdateSpec) (
 	if err != nil {
 		return nil, err
 	}
+	if err := c.checkEndpoint(u.Store); err != nil {
+		return nil, err
+	}
 	if err := c.setOutbound(r, spec); err != nil {
 		return nil, err
 	}
