@@ -12,6 +12,9 @@
 //     connections once and not twice.
 //   - Adverts are sent every half second. Another node takes over within two seconds after
 //     a node fails, or after its check fails.
+//   - Among more than three nodes, the holder repeats its announcement. Two that are cut off
+//     pass the address between them before both give it up, and clients would keep sending
+//     to the last one until their ARP entries expire.
 //
 // On a host that routes floating addresses, no node has peers in its configuration. Each has the
 // address while its check passes, and the controller routes the address to one of them. The same goes
@@ -86,6 +89,9 @@ vrrp_instance api {
 // tracking makes keepalived give up the address while the check fails.
 const tracking = "  track_script {\n    api\n  }\n"
 
+// announcing makes the holder send a gratuitous ARP request every two seconds.
+const announcing = "  garp_master_refresh 2\n"
+
 // holdScript activates the configuration. The name of the interface that has the node's
 // address depends on the hypervisor. The file is replaced whole, because a keepalived that is
 // starting hangs if it finds it empty. "systemctl enable" would also update the package's SysV
@@ -102,10 +108,14 @@ systemctl reload-or-restart keepalived.service`
 // succeeds, which must finish within two seconds. Without peers the node always holds the
 // address, because no other node could take over.
 func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []netip.Addr, check string) []plan.Step {
-	names, track := []string{endpoint.String()}, ""
+	names, options := []string{endpoint.String()}, ""
 	if len(peers) > 0 {
-		track = tracking
+		options = tracking
 	}
+	if len(peers) > 2 && !IsRouted(node, endpoint) {
+		options += announcing
+	}
+
 	if IsRouted(node, endpoint) {
 		subnet = nil // the address gets /32, because other zones are behind the gateway
 	} else if len(peers) > 0 {
@@ -116,7 +126,7 @@ func Hold(node kind.Node, endpoint netip.Addr, subnet *model.Subnet, peers []net
 	}
 	address := node.Address()
 	config := fmt.Sprintf(keepalivedTemplate, node.VM.Name, CheckFile, routerID, address,
-		strings.Join(names, peerIndent), netip.PrefixFrom(endpoint, prefixOf(subnet)), track)
+		strings.Join(names, peerIndent), netip.PrefixFrom(endpoint, prefixOf(subnet)), options)
 	sum := sha256.Sum256([]byte(config + check))
 	return []plan.Step{
 		{ID: stepConfigure, Title: "Configure the API's floating address", Files: []plan.File{

@@ -133,3 +133,13 @@ func TestRoutedNodeHasNoPeers(t *testing.T) {
 		}
 	}
 }
+
+func TestHolderAmongFiveRepeatsItsAnnouncement(t *testing.T) {
+	four := append(slices.Clone(peers), netip.MustParseAddr("10.0.0.4"), netip.MustParseAddr("10.0.0.5"))
+	for count, want := range map[int]bool{0: false, 2: false, 4: true} {
+		config, _, _ := held(t, Hold(node, endpoint, subnet, four[:count], check))
+		if got := strings.Contains(config, "garp_master_refresh"); got != want {
+			t.Errorf("%d peers: got repeated announcements: %t, want %t", count, got, want)
+		}
+	}
+}

@@ -2,7 +2,8 @@ package floating
 
 import "fmt"
 
-// yieldScript makes the kernel send an ARP request for the address, which only other nodes answer.
+// yieldScript makes the kernel send an ARP request for the address, which only other nodes answer. The entry
+// need not be reachable: it turns stale if a further node announces the address meanwhile.
 const yieldScript = `( %s
 ) || exit
 ( %s
@@ -11,7 +12,7 @@ interface=$(ip -o -4 address show to %s | awk '{ print $2; exit }')
 ip neighbor delete %[4]s dev "$interface" 2>/dev/null
 ip neighbor replace %[4]s dev "$interface" use
 sleep 0.3
-[ -z "$(ip neighbor show to %[4]s nud reachable)" ]`
+! ip neighbor show to %[4]s | grep -q lladdr`
 
 // YieldToQuorum extends the code of a check, for the node with the address own. Nodes that miss each other's
 // adverts both take the endpoint, so the check also fails while quorum fails and another node has the

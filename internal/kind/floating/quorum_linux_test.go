@@ -24,6 +24,13 @@ func TestYieldToQuorum(t *testing.T) {
 	other.Shell(t, "ip address add 10.0.0.9/24 dev eth0")
 	expect("in the majority", "exec true", "exec true", "keeps")
 	expect("in the minority", "exec true", "exec false", "yields")
+
+	announced := "sleep() { ip neighbor replace 10.0.0.9 dev eth0 lladdr 02:00:00:00:00:03 nud stale; }\n" +
+		YieldToQuorum("exec true", "exec false", "10.0.0.1", "10.0.0.9")
+	if got := own.Shell(t, `sh -c "$1" && printf keeps || printf yields`, announced); got != "yields" {
+		t.Errorf("a third node announces the address meanwhile: got %q, want %q", got, "yields")
+	}
+
 	other.Shell(t, "ip address delete 10.0.0.9/24 dev eth0")
 	expect("the majority is gone", "exec true", "exec false", "keeps")
 
