@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,10 +27,12 @@ func (d database) underWrites(t *testing.T, change func()) {
 	defer writer.Wait()
 	defer stop()
 	before, pause := d.client.snapshot(), time.Duration(0)
+	var succeeded atomic.Int64
 	writer.Go(func() {
 		for i, last := 0, time.Now(); ctx.Err() == nil; i++ {
 			if d.client.tryWrite(ctx, fmt.Sprint("steady", i)) == nil {
 				pause, last = max(pause, time.Since(last)), time.Now()
+				succeeded.Add(1)
 			}
 			select {
 			case <-ctx.Done():
@@ -38,6 +41,9 @@ func (d database) underWrites(t *testing.T, change func()) {
 		}
 	})
 	change()
+
+	duringChange := succeeded.Load()
+	eventually(t, "the last pause ends", 5*time.Minute, func() (bool, string) { return succeeded.Load() > duringChange, "no write succeeds" })
 	stop()
 	writer.Wait()
 	d.client.readAll(t)
