@@ -159,7 +159,8 @@ func (s session) get(t *testing.T, service, path string) string {
 // read is like get for a goroutine that outlasts the test's context.
 func (s session) read(ctx context.Context, service, path string, answer any) error {
 	url := s.cloud.internal(service) + services[service].api + path
-	_, err := s.provider.Request(ctx, http.MethodGet, url, &gophercloud.RequestOpts{JSONResponse: answer}) //nolint:bodyclose // the library closes it
+	options := &gophercloud.RequestOpts{JSONResponse: answer}
+	_, err := s.provider.Request(ctx, http.MethodGet, url, options) //nolint:bodyclose // the library closes it
 
 	return err
 }

@@ -61,7 +61,7 @@ func (a *application) work() {
 	switch {
 	case a.runs():
 		a.write()
-	case w.isRunning(storageJob):
+	case isRunning(w, storageJob):
 		a.call(nil)
 	case w.primary == nil || discardsData(w):
 	case a.attached != nil && (a.attached != a.pod || a.volume != a.handle):
@@ -89,7 +89,7 @@ func (a *application) write() {
 	case a.frozen && w.now.Sub(a.lastUsed) > thawWithin && isCalm:
 		fail(ruleProgress, "the pod on %s still waits for its command after a backup", a.pod.name())
 	case a.frozen:
-	case !w.writeTo(a.volume, a.pod.vm, a.path) && !w.harmed:
+	case !writeTo(w, a.volume, a.pod.vm, a.path) && !w.harmed:
 		fail(ruleContents, "the pod on %s has lost its volume", a.pod.name())
 	}
 }
@@ -112,7 +112,7 @@ func (a *application) schedule() {
 
 func (a *application) call(request func(context.Context, *model.Cluster) error) {
 	w, before := a.w, a.w.store.Revision()
-	w.advance(storageJob, func(ctx context.Context, j *job) {
+	advance(w, storageJob, func(ctx context.Context, j *job) {
 		err := request(ctx, w.cluster())
 		if err == nil {
 			w.events++

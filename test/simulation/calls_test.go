@@ -18,7 +18,7 @@ import (
 
 // callNode connects a backup or a restore to the agent of a node.
 func (w *world) callNode(ctx context.Context, v *model.VM) (*call.Conn, error) {
-	if err := w.pause(ctx, "call"); err != nil {
+	if err := pause(ctx, w, "call"); err != nil {
 		return nil, err
 	}
 

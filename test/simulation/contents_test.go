@@ -41,7 +41,7 @@ func newContents() contents {
 }
 
 // writeTo checks what a guest finds on a disk, and adds an entry. It reports whether the guest has the disk.
-func (w *world) writeTo(owner string, v *model.VM, path string) bool {
+func writeTo(w *world, owner string, v *model.VM, path string) bool {
 	var found *write
 	w.writes++
 	entry := &write{number: w.writes}
@@ -68,7 +68,7 @@ func (w *world) writeTo(owner string, v *model.VM, path string) bool {
 }
 
 // ownerOf returns the key of a disk's or a VM's log.
-func (w *world) ownerOf(id string) string {
+func ownerOf(w *world, id string) string {
 	if d, err := store.Disks.Get(w.store, id); err == nil {
 		return d.VolumeID()
 	}
@@ -79,17 +79,17 @@ func (w *world) ownerOf(id string) string {
 	return id
 }
 
-// writeInVMs is the guest of each standalone VM.
-func (w *world) writeInVMs() {
-	v := w.standalone()
+// writeInVM is the guest of the standalone VM.
+func writeInVM(w *world) {
+	v := standalone(w)
 	if v == nil || w.fleet.Boot(v.Host, v.Instance()) == 0 {
 		return
 	}
 
-	w.writeTo(v.Identity(), v, "")
+	writeTo(w, v.Identity(), v, "")
 	for _, d := range v.AttachedDisks {
 		if d.Kind == model.FlavorPersistentDisk {
-			w.writeTo(w.ownerOf(d.ID), v, d.Path)
+			writeTo(w, ownerOf(w, d.ID), v, d.Path)
 		}
 	}
 }
@@ -104,27 +104,27 @@ func all[T any](w *world, of *store.Collection[T]) []*T {
 // checkContents follows the backups and restores of data. It is called after each move that has changed the store.
 func checkContents(w *world) {
 	for _, b := range all(w, store.DataBackups) {
-		w.promise(b.ID)
+		promise(w, b.ID)
 		if !databackups.IsRunning(b) && !w.checked[b.ID] {
 			checkBackup(w, b)
 		}
 	}
 
 	for _, r := range all(w, store.DataRestores) {
-		w.promise(r.ID)
+		promise(w, r.ID)
 		for _, p := range r.Parts {
 			if isFetched := p.FilledID > r.ID; p.Done && isFetched { // ids grow with time
-				noteReplacement(w, r, w.ownerOf(cmp.Or(p.Replaces, p.FilledID)), p.BackupPart, p.Replaces != "")
+				noteReplacement(w, r, ownerOf(w, cmp.Or(p.Replaces, p.FilledID)), p.BackupPart, p.Replaces != "")
 			}
 		}
 
 		if b, err := store.DataBackups.Get(w.store, r.BackupID); err == nil && r.VMID != "" && r.Replacing {
-			noteReplacement(w, r, w.ownerOf(r.VMID), b.Parts[0], !r.NewVM)
+			noteReplacement(w, r, ownerOf(w, r.VMID), b.Parts[0], !r.NewVM)
 		}
 	}
 }
 
-func (w *world) promise(id string) {
+func promise(w *world, id string) {
 	if w.promised[id] == nil {
 		w.promised[id] = maps.Clone(w.written)
 	}
@@ -133,7 +133,7 @@ func (w *world) promise(id string) {
 func checkBackup(w *world, b *model.DataBackup) {
 	w.checked[b.ID] = true
 	for _, p := range b.Saved() {
-		if got, want := w.snapshots[p.Snapshot], w.promised[b.ID][w.ownerOf(p.DiskID)]; !got.includes(want) {
+		if got, want := w.snapshots[p.Snapshot], w.promised[b.ID][ownerOf(w, p.DiskID)]; !got.includes(want) {
 			fail(ruleContents, "backup %s has write %d of %s, want one that includes %d", b.Name, got.latest(), p.Name, want.latest())
 		}
 	}

@@ -71,11 +71,13 @@ func restoreWithVolumes(ctx context.Context, w *world, _ []string) (*model.Task,
 }
 
 func backUpVolume(ctx context.Context, w *world, _ []string) (*model.Task, error) {
-	return w.DataBackups.BackUpDisk(ctx, w.diskID(func(d *model.Disk) bool { return d.VolumeID() == w.app.handle }), model.DataBackupCreateSpec{})
+	id := diskID(w, func(d *model.Disk) bool { return d.VolumeID() == w.app.handle })
+
+	return w.DataBackups.BackUpDisk(ctx, id, model.DataBackupCreateSpec{})
 }
 
 // newestData returns the id of the newest data backup of a sort of source. It may still be running.
-func (w *world) newestData(sourceKind string) (id string) {
+func newestData(w *world, sourceKind string) (id string) {
 	for _, b := range all(w, store.DataBackups) {
 		if b.SourceKind == sourceKind {
 			id = max(id, b.ID)
@@ -87,16 +89,16 @@ func (w *world) newestData(sourceKind string) (id string) {
 
 func restoreData(sourceKind, part string) sender {
 	return func(ctx context.Context, w *world, _ []string) (*model.Task, error) {
-		return w.DataRestores.Restore(ctx, w.newestData(sourceKind), model.DataRestoreSpec{Part: part})
+		return w.DataRestores.Restore(ctx, newestData(w, sourceKind), model.DataRestoreSpec{Part: part})
 	}
 }
 
 func deleteVMBackup(ctx context.Context, w *world, _ []string) (*model.Task, error) {
-	return w.DataBackups.Delete(ctx, w.newestData("vm"))
+	return w.DataBackups.Delete(ctx, newestData(w, "vm"))
 }
 
 // standalone returns the VM "box", or nil.
-func (w *world) standalone() *model.VM {
+func standalone(w *world) *model.VM {
 	if !w.hasVM {
 		return nil
 	}
@@ -110,7 +112,7 @@ func (w *world) standalone() *model.VM {
 	return nil
 }
 
-func (w *world) diskID(match func(*model.Disk) bool) (id string) {
+func diskID(w *world, match func(*model.Disk) bool) (id string) {
 	for _, d := range all(w, store.Disks) {
 		if match(d) {
 			id = d.ID
@@ -120,8 +122,8 @@ func (w *world) diskID(match func(*model.Disk) bool) (id string) {
 	return id
 }
 
-func (w *world) dataDisk() model.VMDiskOperation {
-	return model.VMDiskOperation{DiskID: w.diskID(func(d *model.Disk) bool { return d.Name == "data" })}
+func dataDisk(w *world) model.VMDiskOperation {
+	return model.VMDiskOperation{DiskID: diskID(w, func(d *model.Disk) bool { return d.Name == "data" })}
 }
 
 func createVM(ctx context.Context, w *world, _ []string) (*model.Task, error) {
@@ -140,12 +142,12 @@ func createDisk(ctx context.Context, w *world, _ []string) (*model.Task, error) 
 }
 
 func backUpDisk(ctx context.Context, w *world, _ []string) (*model.Task, error) {
-	return w.DataBackups.BackUpDisk(ctx, w.dataDisk().DiskID, model.DataBackupCreateSpec{})
+	return w.DataBackups.BackUpDisk(ctx, dataDisk(w).DiskID, model.DataBackupCreateSpec{})
 }
 
 func onVM(send func(ctx context.Context, w *world, id string) (*model.Task, error)) sender {
 	return func(ctx context.Context, w *world, _ []string) (*model.Task, error) {
-		v := w.standalone()
+		v := standalone(w)
 		if v == nil {
 			return nil, errNoSuchObject
 		}
@@ -171,9 +173,9 @@ func deleteVM(ctx context.Context, w *world, id string) (*model.Task, error) {
 }
 
 func attachDisk(ctx context.Context, w *world, id string) (*model.Task, error) {
-	return w.VMs.AttachDisk(ctx, id, w.dataDisk())
+	return w.VMs.AttachDisk(ctx, id, dataDisk(w))
 }
 
 func detachDisk(ctx context.Context, w *world, id string) (*model.Task, error) {
-	return w.VMs.DetachDisk(ctx, id, w.dataDisk())
+	return w.VMs.DetachDisk(ctx, id, dataDisk(w))
 }

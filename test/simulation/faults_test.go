@@ -44,7 +44,7 @@ func (w *world) onHostCall(ctx context.Context, call sim.Call, moment sim.Moment
 		return model.Errorf(model.CodeHypervisorError, "the VM cannot start")
 	}
 	if moment == sim.Before && call.Op != "Connect" { // other reconcilers would wait for the session
-		return w.pause(ctx, "host")
+		return pause(ctx, w, "host")
 	}
 	return nil
 }

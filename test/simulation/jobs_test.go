@@ -40,8 +40,8 @@ type jobs struct {
 }
 
 // advance lets a job work until it has to wait. If the job is not running, it begins with run.
-func (w *world) advance(name string, run func(context.Context, *job)) {
-	time.Sleep(time.Until(w.now)) // deadlines follow the bubble's clock
+func advance(w *world, name string, run func(context.Context, *job)) {
+	<-time.After(time.Until(w.now)) // deadlines follow the bubble's clock
 	synctest.Wait()
 
 	j := w.running[name]
@@ -54,13 +54,13 @@ func (w *world) advance(name string, run func(context.Context, *job)) {
 	case j != nil && !j.isDue():
 		return
 	default:
-		j = w.begin(name, run)
+		j = begin(w, name, run)
 	}
 
-	w.awaitJob(j)
+	awaitJob(w, j)
 }
 
-func (w *world) begin(name string, run func(context.Context, *job)) *job {
+func begin(w *world, name string, run func(context.Context, *job)) *job {
 	j := &job{turn: make(chan struct{})}
 	w.running[name] = j
 
@@ -77,17 +77,17 @@ func (w *world) begin(name string, run func(context.Context, *job)) *job {
 	return j
 }
 
-func (w *world) awaitJob(j *job) {
+func awaitJob(w *world, j *job) {
 	synctest.Wait()
 	if j.panicked != nil {
 		panic(j.panicked)
 	}
 }
 
-func (w *world) isRunning(name string) bool { return w.running[name] != nil && !w.running[name].ended }
+func isRunning(w *world, name string) bool { return w.running[name] != nil && !w.running[name].ended }
 
 // pause lets other moves happen before a job calls something outside the server, and for as long as that is held.
-func (w *world) pause(ctx context.Context, point string) error {
+func pause(ctx context.Context, w *world, point string) error {
 	j, isJob := ctx.Value(jobKey{}).(*job)
 	if !isJob {
 		return nil
@@ -103,30 +103,30 @@ func (w *world) pause(ctx context.Context, point string) error {
 
 // passesOf returns the next move of each pass of a blocking reconciler. Unlike the others, it runs only when the real
 // queue would run it. A pass can outlive its object.
-func (w *world) passesOf(noun reconcile.Noun, ids []string) (moves []func()) {
+func passesOf(w *world, noun reconcile.Noun, ids []string) (moves []func()) {
 	server, prefix := w.Controller, noun.Name()+"/"
 	for name := range w.running {
-		if id, ok := strings.CutPrefix(name, prefix); ok && w.isRunning(name) {
+		if id, ok := strings.CutPrefix(name, prefix); ok && isRunning(w, name) {
 			ids = append(ids, id)
 		}
 	}
 	slices.Sort(ids)
 
 	for _, id := range slices.Compact(ids) {
-		moves = append(moves, func() { w.continuePass(server, noun, id) })
+		moves = append(moves, func() { continuePass(w, server, noun, id) })
 	}
 
 	return moves
 }
 
-func (w *world) continuePass(server *control.Controller, noun reconcile.Noun, id string) {
+func continuePass(w *world, server *control.Controller, noun reconcile.Noun, id string) {
 	if server != w.Controller { // it has been killed in this round
 		return
 	}
-	w.watch()
+	watch(w)
 
 	before := w.store.Revision()
-	w.advance(noun.Name()+"/"+id, func(ctx context.Context, j *job) {
+	advance(w, noun.Name()+"/"+id, func(ctx context.Context, j *job) {
 		woken := w.manual.Begin(noun.Name(), id, j.cancel)
 		again, err := noun.Reconcile(ctx, w.manual.Writer(), id)
 		if err != nil {
@@ -140,7 +140,7 @@ func (w *world) continuePass(server *control.Controller, noun reconcile.Noun, id
 	w.afterPass(before)
 }
 
-func (w *world) watch() {
+func watch(w *world) {
 	if w.unwatch != nil {
 		return
 	}
@@ -156,7 +156,7 @@ func (w *world) watch() {
 }
 
 // endJobs interrupts all jobs, as the end of their server does.
-func (w *world) endJobs() {
+func endJobs(w *world) {
 	for _, name := range slices.Sorted(maps.Keys(w.running)) {
 		j := w.running[name]
 		j.cancel()

@@ -87,7 +87,7 @@ func chooseNode(w *world, r *rand.Rand) string {
 }
 
 func chooseHost(w *world, r *rand.Rand) string {
-	if v := w.standalone(); v != nil && r.IntN(2) == 0 {
+	if v := standalone(w); v != nil && r.IntN(2) == 0 {
 		return v.Host
 	}
 	if n := pick(r, w.existing()); n != nil {

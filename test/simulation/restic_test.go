@@ -33,7 +33,7 @@ type repository struct {
 
 // runRestic implements restic.Imitation.
 func (w *world) runRestic(ctx context.Context, location string, args []string, input func(io.Writer) error, output io.Writer) error {
-	if err := w.pause(ctx, "restic"); err != nil {
+	if err := pause(ctx, w, "restic"); err != nil {
 		return err
 	}
 

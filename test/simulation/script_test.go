@@ -45,7 +45,7 @@ func (in *installation) replay(s script) result {
 // run creates a cluster, and plays the lines, which can depend on its state.
 func (in *installation) run(first string, lines func(*world) iter.Seq[string]) (r result) {
 	synctest.Test(in.t, func(*testing.T) {
-		time.Sleep(time.Until(in.start))
+		<-time.After(time.Until(in.start)) // the bubble has a clock of its own
 		r = in.runInBubble(first, lines)
 	})
 

@@ -95,7 +95,7 @@ func (w *world) startServer() {
 }
 
 func (w *world) close() {
-	w.endJobs()
+	endJobs(w)
 	if w.Controller != nil {
 		w.Sessions.Close()
 	}
@@ -130,7 +130,7 @@ func (w *world) round() (moves []func()) {
 			continue
 		}
 		if slices.Contains(blocking, noun.Name()) {
-			moves = append(moves, w.passesOf(noun, must(noun.IDs()))...)
+			moves = append(moves, passesOf(w, noun, must(noun.IDs()))...)
 			continue
 		}
 		for _, id := range slices.Compact(must(noun.IDs())) {
@@ -148,7 +148,7 @@ func (w *world) round() (moves []func()) {
 		moves = append(moves, w.app.work)
 	}
 	if w.hasVM {
-		moves = append(moves, w.writeInVMs)
+		moves = append(moves, func() { writeInVM(w) })
 	}
 	return append(moves, w.write)
 }

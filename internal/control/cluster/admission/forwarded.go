@@ -10,7 +10,9 @@ import (
 
 // hostsIn returns the hosts that have the network of a subnet.
 func hostsIn(s *model.Subnet, all []*model.Host) []*model.Host {
-	return slices.DeleteFunc(slices.Clone(all), func(h *model.Host) bool { return model.NetworkIn(s.PortGroups.Names, h.Facts.Networks) == "" })
+	return slices.DeleteFunc(slices.Clone(all), func(h *model.Host) bool {
+		return model.NetworkIn(s.PortGroups.Names, h.Facts.Networks) == ""
+	})
 }
 
 // checkForwarded refuses a new cluster that names a forwarded address which it cannot have.

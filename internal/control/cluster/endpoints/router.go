@@ -88,6 +88,10 @@ func isTarget(report *plan.Report) bool {
 	return report.Facts.Target != nil && report.Facts.Target.Serves
 }
 
+func servesAlike(a, b *plan.Report) bool {
+	return slices.Equal(a.Facts.Addresses, b.Facts.Addresses) && isTarget(a) == isTarget(b)
+}
+
 // IDs implements reconcile.Noun.
 func (r *Router) IDs() (ids []string, err error) {
 	all, _, err := store.VMs.List(r.Store, store.Query{})
@@ -111,7 +115,7 @@ func (r *Router) Watch(w *reconcile.Waker) {
 		}
 	})
 	reconcile.Follow(w, nodes.Reports, func(e store.Event[plan.Report]) {
-		if e.New == nil || e.Old != nil && slices.Equal(e.Old.Facts.Addresses, e.New.Facts.Addresses) && isTarget(e.Old) == isTarget(e.New) {
+		if e.New == nil || e.Old != nil && servesAlike(e.Old, e.New) {
 			return
 		}
 		if v, err := store.VMs.Get(r.Store, e.ID); err == nil && r.isRouted(v) {

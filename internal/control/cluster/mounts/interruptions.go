@@ -48,5 +48,7 @@ func (j Job) IsInterrupted(failure error) bool {
 		return true
 	}
 
-	return slices.ContainsFunc(cl.Disruptions, func(d model.Disruption) bool { return j.Now()-d.StartedTime < disruptionLimit.Milliseconds() })
+	return slices.ContainsFunc(cl.Disruptions, func(d model.Disruption) bool {
+		return j.Now()-d.StartedTime < disruptionLimit.Milliseconds()
+	})
 }
