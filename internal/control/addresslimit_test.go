@@ -53,7 +53,7 @@ func TestNewTenantGetsHalfOfASharedSubnet(t *testing.T) {
 	limitAddresses(w.World, w.s, "0")
 	w.Done(w.createOn(w.rivalProject, w.Hosts[0], spec.SubnetID))
 	own := w.Done(w.s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "own", TenantID: w.Tenant, HostID: w.Done(w.s.Hosts.CreateHost(ctx, controltest.HostSpec("spare"))), CIDR: "100.66.0.0/24"}))
-	vm := vmSpec(w.World, "router")
+	vm := controltest.VMSpec(w.World, "router")
 	vm.Subnets = []string{own, own}
 	w.Done(w.s.VMs.CreateVM(ctx, w.Project, vm))
 	wantAddresses(w.World, w.s, own, 2)
@@ -62,7 +62,7 @@ func TestNewTenantGetsHalfOfASharedSubnet(t *testing.T) {
 	w.Done(w.s.Deployment.UpdateDeployment(ctx, model.DeploymentUpdateSpec{AddressLimit: new(" 10 %")}))
 	later := w.Done(w.s.Tenancy.CreateTenant(ctx, model.TenantCreateSpec{Name: "later"}))
 	for id, want := range map[string]string{later: "10%", w.rivalTenant: "50%"} {
-		if got := fetch(w.World, store.Tenants, id); got.AddressLimit != want {
+		if got := controltest.Fetch(w.World, store.Tenants, id); got.AddressLimit != want {
 			t.Errorf("tenant %s: got limit %q, want %q", got.Name, got.AddressLimit, want)
 		}
 	}
@@ -70,22 +70,22 @@ func TestNewTenantGetsHalfOfASharedSubnet(t *testing.T) {
 
 func TestEveryAddressCountsOnce(t *testing.T) {
 	t.Parallel()
-	w, s, id := startBalancer(t)
+	w, s, id := controltest.StartBalancer(t)
 	ctx := t.Context()
 	wantAddresses(w, s, w.Subnet, 5) // two nodes, the API and two load balancers
 	limitAddresses(w, s, "6")
-	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "one")))
+	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "one")))
 
 	const want = "limit is 6 (6 in use, 1 requested)"
-	_, err := s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "two"))
+	_, err := s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "two"))
 	wantOverLimit(t, err, want)
-	_, err = s.Clusters.ResizeCluster(ctx, id, workers(2))
+	_, err = s.Clusters.ResizeCluster(ctx, id, controltest.Workers(2))
 	wantOverLimit(t, err, want)
 	_, err = s.AddOns.ChangeAddOns(ctx, id, model.AddOnChange{Values: model.AddOnValues{"lb": {"addresses": "3"}}})
 	wantOverLimit(t, err, want)
 
 	// An upgrade replaces every node, and needs no room under the limit.
-	w.Done(s.Clusters.ChangeClusterVersion(ctx, id, model.ClusterChangeVersionOperation{NewImageID: imageWithBalancer(w, s, "v2")}))
+	w.Done(s.Clusters.ChangeClusterVersion(ctx, id, model.ClusterChangeVersionOperation{NewImageID: controltest.ImageWithBalancer(w, s, "v2")}))
 	wantAddresses(w, s, w.Subnet, 6)
 
 	limitAddresses(w, s, "8")
@@ -117,7 +117,7 @@ func TestAddressLimitHoldsAcrossServers(t *testing.T) {
 	for i := range 20 {
 		all.Go(func() {
 			s := []*controltest.Server{w.s, other}[i%2]
-			if _, err := s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w.World, "vm")); err == nil {
+			if _, err := s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w.World, "vm")); err == nil {
 				granted.Add(1)
 			}
 		})
@@ -141,7 +141,7 @@ func TestTenantOfAnEarlierReleaseHasNoAddressLimit(t *testing.T) {
 				return err
 			}
 		}
-		old := *fetch(w.World, store.Tenants, w.Tenant)
+		old := *controltest.Fetch(w.World, store.Tenants, w.Tenant)
 		old.AddressLimit = ""
 		return store.Tenants.Put(tx, &old)
 	})
@@ -158,7 +158,7 @@ func TestClaimTakesAddressesAndCreator(t *testing.T) {
 	_, err := w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1))
 	wantOverLimit(t, err, "3 requested")
 	limitAddresses(w.World, w.s, "3")
-	cl := fetch(w.World, store.Clusters, w.Done(w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1))))
+	cl := controltest.Fetch(w.World, store.Clusters, w.Done(w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1))))
 	if cl.WarmName == "" || cl.Creator != "carl" {
 		t.Errorf("got warm name %q and creator %q, want a warm cluster of carl", cl.WarmName, cl.Creator)
 	}

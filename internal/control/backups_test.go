@@ -130,16 +130,16 @@ func TestClusterBackupIsRestoredInPlace(t *testing.T) {
 		spec       model.ClusterCreateSpec
 		hostMemory int64
 	}{
-		"one master": {withMasters("demo", 1, 1), 64},
-		"three masters and room for only one more": {withMasters("demo", 3, 1), 10},
-		"etcd nodes": {withEtcd("demo", 1), 64},
+		"one master": {controltest.WithMasters("demo", 1, 1), 64},
+		"three masters and room for only one more": {controltest.WithMasters("demo", 3, 1), 10},
+		"etcd nodes": {controltest.WithEtcd("demo", 1), 64},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newBackupWorld(t, c.hostMemory)
 			id := w.create(c.spec)
-			backup, original := w.Done(w.backUp(id)), listNodes(w.World, id)
-			w.Done(w.s.Clusters.ResizeCluster(t.Context(), id, workers(*c.spec.WorkerCount+1)))
-			before := listNodes(w.World, id)
+			backup, original := w.Done(w.backUp(id)), controltest.ListNodes(w.World, id)
+			w.Done(w.s.Clusters.ResizeCluster(t.Context(), id, controltest.Workers(*c.spec.WorkerCount+1)))
+			before := controltest.ListNodes(w.World, id)
 			w.Done(w.restore(id, backup))
 			w.checkRestored(backup)
 			for _, v := range before {
@@ -149,7 +149,7 @@ func TestClusterBackupIsRestoredInPlace(t *testing.T) {
 					t.Errorf("%s: got kept = %t, want %t", v.Name, got, want)
 				}
 			}
-			if got := listNodeNames(w.World, id); len(got) != len(before) {
+			if got := controltest.ListNodeNames(w.World, id); len(got) != len(before) {
 				t.Errorf("got the nodes %v, want %d", got, len(before))
 			}
 			w.Done(w.backUp(id))
@@ -161,7 +161,7 @@ func TestClusterBackupIsRestoredInPlace(t *testing.T) {
 
 func TestRestoreWarnsOfNewerVolumes(t *testing.T) {
 	w := newBackupWorld(t, 64)
-	cl := getCluster(w.World, w.create(controltest.ClusterSpec("demo", 1)))
+	cl := controltest.GetCluster(w.World, w.create(controltest.ClusterSpec("demo", 1)))
 	createVolume := func(name string) {
 		if _, err := w.s.Volumes.Create(t.Context(), cl, model.VolumeCreateSpec{Name: name, Claim: "shop/" + name, CapacityGB: 1}); err != nil {
 			t.Fatal(err)
@@ -253,7 +253,7 @@ func TestCopyGetsSettingsButNotTheEndpoint(t *testing.T) {
 	spec.Settings = map[string]string{"maxPods": "50", "endpoint": "k8s.example.com", "apiNames": "api.example.com"}
 	spec.BackupID = w.Done(w.backUp(w.create(spec)))
 	spec.Name, spec.Settings = "copy", nil
-	if got := getCluster(w.World, w.create(spec)); len(got.Settings) != 1 || got.Settings["maxPods"] != "50" {
+	if got := controltest.GetCluster(w.World, w.create(spec)); len(got.Settings) != 1 || got.Settings["maxPods"] != "50" {
 		t.Errorf("got the settings %v, want only maxPods=50", got.Settings)
 	}
 }
@@ -266,12 +266,13 @@ func TestCopyGetsPools(t *testing.T) {
 	zone := w.Done(w.s.Hosts.CreateZone(ctx, model.ZoneCreateSpec{Name: "rack-2"}))
 	w.Done(w.s.Pools.CreatePool(ctx, id, model.PoolCreateSpec{Name: "db", Count: new(2), Taints: []model.Taint{{Key: "db", Effect: "NoSchedule"}}}))
 	w.Done(w.s.Pools.CreatePool(ctx, id, model.PoolCreateSpec{Name: "spare", Count: new(0), ZoneID: zone}))
-	original, spec := getCluster(w.World, id), controltest.ClusterSpec("copy", 0)
+	original, spec := controltest.GetCluster(w.World, id), controltest.ClusterSpec("copy", 0)
 	spec.BackupID, spec.WorkerCount = w.Done(w.backUp(id)), nil
 	w.Done(w.s.Clusters.DeleteCluster(ctx, id))
 
 	id = w.create(spec)
-	if got := getCluster(w.World, id); !reflect.DeepEqual(got.Pools, original.Pools) || !got.Converged || len(poolNodes(w.World, "db")) != 2 {
+	if got := controltest.GetCluster(w.World, id); !reflect.DeepEqual(got.Pools, original.Pools) ||
+		!got.Converged || len(poolNodes(w.World, "db")) != 2 {
 		t.Errorf("got pools %+v and converged %t, want %+v with their nodes and true", got.Pools, got.Converged, original.Pools)
 	} else if got.DiskSizeGB != 12 {
 		t.Errorf("got root disks of %d GB, want the original's 12", got.DiskSizeGB)
@@ -283,7 +284,7 @@ func TestCopyGetsPools(t *testing.T) {
 	_, err := w.s.Clusters.CreateCluster(ctx, w.Project, spec)
 	controltest.Refused(t, err, model.CodeAvailabilityZoneNotFound)
 	spec.WorkerCount = new(1)
-	if got := getCluster(w.World, w.create(spec)); len(got.Pools) != 1 || got.WorkerCount != 1 {
+	if got := controltest.GetCluster(w.World, w.create(spec)); len(got.Pools) != 1 || got.WorkerCount != 1 {
 		t.Errorf("got pools %+v, want only the requested worker", got.Pools)
 	}
 }
@@ -293,8 +294,8 @@ func TestClusterBackupRebuildsLostMaster(t *testing.T) {
 	id := w.create(controltest.ClusterSpec("demo", 1))
 	w.Done(w.backUp(id))
 	last := w.Done(w.backUp(id))
-	awaitHealthy(w.World, id, 2, loseNode(w.World, w.s, id, "demo-master-0"))
-	controltest.Await(w.World, store.Clusters, "the restore to end", func() bool { return getCluster(w.World, id).Restore == nil })
+	controltest.AwaitHealthy(w.World, id, 2, controltest.LoseNode(w.World, w.s, id, "demo-master-0"))
+	controltest.Await(w.World, store.Clusters, "the restore to end", func() bool { return controltest.GetCluster(w.World, id).Restore == nil })
 	w.checkRestored(last)
 	controltest.Await(w.World, store.AuditEntries, "the audit entry", func() bool {
 		all, _, _ := store.AuditEntries.List(w.Store, store.Query{})
@@ -353,7 +354,8 @@ func TestClusterBackupFailures(t *testing.T) {
 	if got := controltest.Describe(w.Finished(w.backUp(id))); !strings.Contains(got, "no space left") {
 		t.Errorf("got %s, want the node's error", got)
 	}
-	if cl := getCluster(w.World, id); cl.State != model.ClusterReady || model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Status != "False" {
+	if cl := controltest.GetCluster(w.World, id); cl.State != model.ClusterReady ||
+		model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Status != "False" {
 		t.Errorf("got %s with %v, want READY and not backed up", cl.State, cl.Conditions)
 	}
 
@@ -370,12 +372,12 @@ func TestClusterBackupFailures(t *testing.T) {
 		_, err = w.restore(id, good)
 		controltest.Refused(t, err, model.CodeBackupNotFound)
 	}
-	if cl := getCluster(w.World, id); cl.State != model.ClusterReady || cl.Restore != nil {
+	if cl := controltest.GetCluster(w.World, id); cl.State != model.ClusterReady || cl.Restore != nil {
 		t.Errorf("got %s with the restore %v, want an untouched cluster", cl.State, cl.Restore)
 	}
 
 	w.setComponents(nil)
-	if k, err := w.s.Clusters.Types().Describe(getCluster(w.World, id)); err != nil || k.Has(model.FeatureBackups) {
+	if k, err := w.s.Clusters.Types().Describe(controltest.GetCluster(w.World, id)); err != nil || k.Has(model.FeatureBackups) {
 		t.Errorf("got the features %v and the error %v, want no backups with such an image", k.Features, err)
 	}
 	_, err = w.backUp(id)
@@ -386,7 +388,7 @@ func TestClusterBackupFailures(t *testing.T) {
 func TestClusterBackupDistrustsNodes(t *testing.T) {
 	w := newBackupWorld(t, 64)
 	id := w.create(controltest.ClusterSpec("demo", 1))
-	master, worker := listNodes(w.World, id)[0].ID, listNodes(w.World, id)[1].ID
+	master, worker := controltest.ListNodes(w.World, id)[0].ID, controltest.ListNodes(w.World, id)[1].ID
 	upload := func(node, backup string, size int64) error {
 		return w.s.Backups.UploadBackup(t.Context(), node, backup, size, strings.NewReader("short"))
 	}

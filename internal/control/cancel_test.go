@@ -40,7 +40,7 @@ func newStuckWorld(t *testing.T, quotaGB float64, masters, workers int) *stuckWo
 	w.World = controltest.New(t, func(c *controltest.World) { c.Nodes.Do = w.do })
 	w.s = w.Start()
 	w.SetUp(w.s, controltest.Memory(quotaGB), "h1")
-	w.id = w.Done(w.s.Clusters.CreateCluster(t.Context(), w.Project, withMasters("demo", masters, workers)))
+	w.id = w.Done(w.s.Clusters.CreateCluster(t.Context(), w.Project, controltest.WithMasters("demo", masters, workers)))
 	return w
 }
 
@@ -86,7 +86,7 @@ func (w *stuckWorld) resize(op model.ClusterResizeOperation) func() (*model.Task
 
 func (w *stuckWorld) upgrade(imageID string) func() (*model.Task, error) {
 	return func() (*model.Task, error) {
-		return w.s.Clusters.ChangeClusterVersion(w.T.Context(), w.id, toImage(imageID))
+		return w.s.Clusters.ChangeClusterVersion(w.T.Context(), w.id, controltest.ToImage(imageID))
 	}
 }
 
@@ -116,7 +116,7 @@ func cancelTask(w *controltest.World, s *controltest.Server, task *model.Task) *
 func (w *stuckWorld) checkReady(nodes ...string) *model.Cluster {
 	w.T.Helper()
 	w.AuditHosts()
-	cl, gb := getCluster(w.World, w.id), 0
+	cl, gb := controltest.GetCluster(w.World, w.id), 0
 	if cl.State != model.ClusterReady || cl.PreviousSize != nil || cl.ForceDrain || cl.DrainTimeoutSeconds != 0 {
 		w.T.Errorf("got %+v, want READY without the settings of a task", cl)
 	}
@@ -124,7 +124,7 @@ func (w *stuckWorld) checkReady(nodes ...string) *model.Cluster {
 		nodes[i] = "demo-" + name
 		gb += 1 + strings.Count(name, "master")
 	}
-	if got := listNodeNames(w.World, w.id); !slices.Equal(got, nodes) {
+	if got := controltest.ListNodeNames(w.World, w.id); !slices.Equal(got, nodes) {
 		w.T.Errorf("got nodes %v, want %v", got, nodes)
 	}
 	want := controltest.Parse(w.World, controltest.Memory(float64(gb)))
@@ -137,16 +137,16 @@ func (w *stuckWorld) checkReady(nodes ...string) *model.Cluster {
 func TestCancelResize(t *testing.T) {
 	w, ctx := newStuckWorld(t, 10, 1, 2), t.Context()
 	original := []string{"master-0", "worker-0", "worker-1"}
-	vmID := listNodes(w.World, w.id)[2].ID
+	vmID := controltest.ListNodes(w.World, w.id)[2].ID
 
-	grow := w.stick("worker-3 kubelet", w.resize(workers(4)))
+	grow := w.stick("worker-3 kubelet", w.resize(controltest.Workers(4)))
 	w.cancel(grow)
 	w.checkReady(slices.Clone(original)...)
 	_, err := w.s.CancelTask(ctx, grow.ID)
 	_ = controltest.Refused(t, err, model.CodeStateError)
 
-	w.cancel(w.stick("drain/demo-worker-1", w.resize(workers(1))))
-	if w.checkReady(slices.Clone(original)...); listNodes(w.World, w.id)[2].ID != vmID {
+	w.cancel(w.stick("drain/demo-worker-1", w.resize(controltest.Workers(1))))
+	if w.checkReady(slices.Clone(original)...); controltest.ListNodes(w.World, w.id)[2].ID != vmID {
 		t.Error("got a new VM, want the worker that was draining")
 	}
 
@@ -165,7 +165,7 @@ func TestCancelResize(t *testing.T) {
 // Control plane nodes that are leaving pass their quota to the new ones.
 func TestCancelResizeOfControlPlane(t *testing.T) {
 	w := newStuckWorld(t, 6, 3, 0)
-	task := w.stick("drain/", w.resize(controlPlane(1)))
+	task := w.stick("drain/", w.resize(controltest.ControlPlane(1)))
 	undo := cancelTask(w.World, w.s, task)
 	close(w.block.Swap(nil).released)
 	w.Done(undo, nil)
@@ -174,19 +174,20 @@ func TestCancelResizeOfControlPlane(t *testing.T) {
 
 func TestLaterResizeSupersedes(t *testing.T) {
 	w := newStuckWorld(t, 10, 1, 1)
-	first := w.stick("worker-1 kubelet", w.resize(workers(3)))
+	first := w.stick("worker-1 kubelet", w.resize(controltest.Workers(3)))
 	controltest.Await(w.World, store.Clusters, "only the stuck worker to be not Ready", func() bool {
-		return slices.Equal(getCluster(w.World, w.id).NotReadyNodes, []string{"demo-worker-1"})
+		return slices.Equal(controltest.GetCluster(w.World, w.id).NotReadyNodes, []string{"demo-worker-1"})
 	})
-	second := w.Finished(w.resize(workers(2))())
-	if e := failedStep(t, w.Finished(first, nil)); e.Code != model.CodeConcurrentTask || !strings.Contains(e.Message, second.ID) {
+	second := w.Finished(w.resize(controltest.Workers(2))())
+	if e := controltest.FailedStep(t, w.Finished(first, nil)); e.Code != model.CodeConcurrentTask ||
+		!strings.Contains(e.Message, second.ID) {
 		t.Errorf("got %v, want ConcurrentTask with the id of the later task", e)
 	}
 	w.checkReady("master-0", "worker-0", "worker-2")
 
 	// Canceling undoes the superseded resize too.
-	idle := getCluster(w.World, w.id)
-	w.stick("worker-1 kubelet", w.resize(workers(3)))
+	idle := controltest.GetCluster(w.World, w.id)
+	w.stick("worker-1 kubelet", w.resize(controltest.Workers(3)))
 	last, err := w.s.Pools.ResizePool(t.Context(), w.id, "workers", model.PoolResizeOperation{Count: new(4)})
 	if err != nil {
 		t.Fatal(err)
@@ -195,8 +196,8 @@ func TestLaterResizeSupersedes(t *testing.T) {
 	w.checkReady("master-0", "worker-0", "worker-2")
 
 	// The autoscaler decides on a cluster without a task, and must not end one that has begun since.
-	w.stick("drain/", w.resize(workers(1)))
-	idle.SetNodes(getCluster(w.World, w.id))
+	w.stick("drain/", w.resize(controltest.Workers(1)))
+	idle.SetNodes(controltest.GetCluster(w.World, w.id))
 	_, err = w.s.Clusters.ChangePool(t.Context(), idle, clusters.PoolChange{Pools: idle.Pools, Name: "workers", More: 1})
 	_ = controltest.Refused(t, err, model.CodeConcurrentTask)
 }
@@ -227,11 +228,11 @@ func TestDrainOptions(t *testing.T) {
 	w, ctx := newStuckWorld(t, 10, 1, 1), t.Context()
 	check := func(want model.DrainOptions) {
 		t.Helper()
-		if cl := getCluster(w.World, w.id); cl.ForceDrain != want.Force || cl.DrainTimeoutSeconds != want.TimeoutSeconds {
+		if cl := controltest.GetCluster(w.World, w.id); cl.ForceDrain != want.Force || cl.DrainTimeoutSeconds != want.TimeoutSeconds {
 			t.Errorf("got force %t and timeout %d, want %+v", cl.ForceDrain, cl.DrainTimeoutSeconds, want)
 		}
 	}
-	op := workers(0)
+	op := controltest.Workers(0)
 	for _, op.DrainTimeoutSeconds = range []int{-1, 86401} {
 		_, err := w.resize(op)()
 		_ = controltest.Refused(t, err, model.CodeInvalidEntity)
@@ -272,7 +273,7 @@ func TestResizeRemovesNodeThatIsNotReady(t *testing.T) {
 	for _, c := range []struct {
 		op     model.ClusterResizeOperation
 		broken []string
-	}{{workers(1), []string{"demo-worker-0"}}, {controlPlane(1), []string{"demo-master-0", "demo-master-2"}}} {
+	}{{controltest.Workers(1), []string{"demo-worker-0"}}, {controltest.ControlPlane(1), []string{"demo-master-0", "demo-master-2"}}} {
 		w.Stop() // the kind would correct the list
 		w.Update(func(tx *store.Tx) error {
 			cl, err := store.Clusters.Get(tx, w.id)
@@ -352,7 +353,7 @@ func TestCancelEvacuation(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Done(cancelTask(w.World, w.s, task), nil)
-	if got := fetch(w.World, store.Hosts, w.Hosts[0]).State; got != model.HostReady {
+	if got := controltest.Fetch(w.World, store.Hosts, w.Hosts[0]).State; got != model.HostReady {
 		t.Errorf("got a host in state %s, want READY", got)
 	}
 }
@@ -367,7 +368,7 @@ func TestCancelBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Done(cancelTask(w.World, w.s, task), nil)
-	cl, left := getCluster(w.World, id), inProject(w.World, store.ClusterBackups, w.Project)
+	cl, left := controltest.GetCluster(w.World, id), inProject(w.World, store.ClusterBackups, w.Project)
 	if cl.Backup != nil || len(left) != 1 || model.ConditionOf(cl.Conditions, model.ConditionBackedUp).Status != "True" {
 		t.Errorf("got %+v and %d backups, want one backup and no failure", cl, len(left))
 	}

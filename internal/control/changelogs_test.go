@@ -50,7 +50,7 @@ func newLogWorld(t *testing.T) *logWorld {
 	w.Done(w.upload("CACHE", "v1.0.0", cache+"backups: {format: rdb, changeLog: true, incremental: true}",
 		"ready:", "backup: save, unpack: read $PLEIAD_BACKUP_ID, restore: load, ready:"))
 	w.cluster = w.create(model.ClusterCreateSpec{Name: "db", Type: "CACHE"})
-	w.node = listNodes(w.World, w.cluster)[0].ID
+	w.node = controltest.ListNodes(w.World, w.cluster)[0].ID
 	return w
 }
 
@@ -102,7 +102,7 @@ func (w *logWorld) restoreTo(id, time string) (*model.Task, error) {
 func (w *logWorld) awaitReason(want string) {
 	w.T.Helper()
 	controltest.Await(w.World, store.Clusters, "ChangesSaved to be "+want, func() bool {
-		return model.ConditionOf(getCluster(w.World, w.cluster).Conditions, model.ConditionChangesSaved).Reason == want
+		return model.ConditionOf(controltest.GetCluster(w.World, w.cluster).Conditions, model.ConditionChangesSaved).Reason == want
 	})
 }
 
@@ -232,7 +232,9 @@ func TestFailedUnpackingLeavesTheClusterInService(t *testing.T) {
 	if got := controltest.Describe(w.Finished(w.restoreTo(id, ""))); !strings.Contains(got, "no space left") {
 		t.Fatalf("got %s, want the script's error", got)
 	}
-	controltest.Await(w.World, store.Clusters, "the cluster to be READY", func() bool { return getCluster(w.World, w.cluster).State == model.ClusterReady })
+	controltest.Await(w.World, store.Clusters, "the cluster to be READY", func() bool {
+		return controltest.GetCluster(w.World, w.cluster).State == model.ClusterReady
+	})
 	w.Done(w.backUp(w.cluster))
 }
 

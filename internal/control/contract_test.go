@@ -27,7 +27,7 @@ type mixedWorld struct {
 func newMixedWorld(t *testing.T) mixedWorld {
 	t.Helper()
 	w, ctx := mixedWorld{kindWorld: newKindWorld(t)}, t.Context()
-	w.Done(w.s.Tenancy.CreateFlavor(ctx, persistentFlavor))
+	w.Done(w.s.Tenancy.CreateFlavor(ctx, controltest.PersistentFlavor))
 	w.rackZone = w.Done(w.s.Hosts.CreateZone(ctx, model.ZoneCreateSpec{Name: "basement"}))
 	w.Fleet.AddHost("rack", sim.RackFacts(2, 1)).AssignFrom("vmnet", "100.64.60.1")
 	rack := controltest.HostSpec("rack")
@@ -55,7 +55,7 @@ func (w mixedWorld) addPool(cluster string, spec model.PoolCreateSpec, count int
 }
 
 func (w mixedWorld) cloudVM(name string) (*model.Task, error) {
-	spec := vmSpec(w.World, name)
+	spec := controltest.VMSpec(w.World, name)
 	spec.Subnets = []string{w.cloudSubnet}
 	return w.s.VMs.CreateVM(w.T.Context(), w.Project, spec)
 }
@@ -64,7 +64,7 @@ func (w mixedWorld) cloudVM(name string) (*model.Task, error) {
 func (w mixedWorld) checkPlaces(cluster string, want ...string) {
 	w.T.Helper()
 	var got []string
-	for _, v := range listNodes(w.World, cluster) {
+	for _, v := range controltest.ListNodes(w.World, cluster) {
 		got = append(got, strings.TrimSpace(fmt.Sprint(v.Role, " ", v.Host, " ", v.Size)))
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
@@ -95,8 +95,8 @@ func TestClusterMixesHosts(t *testing.T) {
 	w.Done(w.addPool(id, model.PoolCreateSpec{Name: "far", SubnetID: w.cloudSubnet}, 3))
 	places := []string{"master h1", "worker cloud small", "worker cloud small", "worker cloud small", "worker h1", "worker rack pizza", "worker rack pizza", "worker rack tower"}
 	w.checkPlaces(id, places...)
-	for _, v := range listNodes(w.World, id) {
-		files := filesOf(fetch(w.World, nodes.Plans, v.ID).Steps...)
+	for _, v := range controltest.ListNodes(w.World, id) {
+		files := filesOf(controltest.Fetch(w.World, nodes.Plans, v.ID).Steps...)
 		address, far := v.Networks[0].IPAddress, v.Host == "cloud"
 		if !strings.Contains(files, address) || strings.HasPrefix(address, "100.65.0.10") != far {
 			t.Errorf("got the address %s for %s on %s, want the host's own, also in the plan", address, v.Name, v.Host)
@@ -140,7 +140,7 @@ func TestControlPlaneWaitsForAssignedAddresses(t *testing.T) {
 		}
 		return nil
 	})
-	task, err := s.Clusters.CreateCluster(t.Context(), w.Project, withMasters("demo", 3, 0))
+	task, err := s.Clusters.CreateCluster(t.Context(), w.Project, controltest.WithMasters("demo", 3, 0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestControlPlaneWaitsForAssignedAddresses(t *testing.T) {
 func TestMissingCapabilitiesAreRefusedEarly(t *testing.T) {
 	w, ctx := newMixedWorld(t), t.Context()
 	vm := w.Done(w.cloudVM("box"))
-	disk := w.Done(w.s.Disks.CreateDisk(ctx, w.Project, diskSpecOn("h1", 1)))
+	disk := w.Done(w.s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpecOn("h1", 1)))
 	w.Done(w.upload("CACHE", "v1.0.0", cache, "}}]", "}}, {name: copy, group: workers, count: 0, ports: [6379], disk: {path: /data, sizeGb: 1}}]"))
 	db := w.create(model.ClusterCreateSpec{Name: "db", Type: "CACHE"})
 	inCloud := controltest.ClusterSpec("demo", 1)
@@ -170,8 +170,12 @@ func TestMissingCapabilitiesAreRefusedEarly(t *testing.T) {
 		"db-metal-0 needs disks": func() (*model.Task, error) {
 			return w.addPool(db, model.PoolCreateSpec{Name: "metal", ZoneID: w.rackZone}, 1)
 		},
-		"data needs disks":                                   func() (*model.Task, error) { return w.s.Disks.CreateDisk(ctx, w.Project, diskSpecOn("rack", 1)) },
-		"on-rack needs standalone VMs":                       func() (*model.Task, error) { return w.s.VMs.CreateVM(ctx, w.Project, vmSpecOn(w.World, "rack")) },
+		"data needs disks": func() (*model.Task, error) {
+			return w.s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpecOn("rack", 1))
+		},
+		"on-rack needs standalone VMs": func() (*model.Task, error) {
+			return w.s.VMs.CreateVM(ctx, w.Project, controltest.VMSpecOn(w.World, "rack"))
+		},
 		"cloud does not support suspending VMs; stop the VM": func() (*model.Task, error) { return w.s.VMs.SuspendVM(ctx, vm) },
 		"cloud does not support resizing": func() (*model.Task, error) {
 			return w.s.VMs.ResizeVM(ctx, vm, model.VMResizeOperation{Flavor: "cluster-master-vm"})
@@ -181,7 +185,7 @@ func TestMissingCapabilitiesAreRefusedEarly(t *testing.T) {
 		},
 		"cloud does not support moving disks": func() (*model.Task, error) { return w.s.VMs.AttachDisk(ctx, vm, model.VMDiskOperation{DiskID: disk}) },
 		"cannot be overcommitted": func() (*model.Task, error) {
-			return w.s.Hosts.UpdateHost(ctx, getVM(w.World, vm).HostID, model.HostUpdateSpec{CPUOvercommit: new(2.0)})
+			return w.s.Hosts.UpdateHost(ctx, controltest.GetVM(w.World, vm).HostID, model.HostUpdateSpec{CPUOvercommit: new(2.0)})
 		},
 	} {
 		_, err := request()
@@ -197,7 +201,7 @@ func TestMissingCapabilitiesAreRefusedEarly(t *testing.T) {
 func TestQuotaOfHostIsNotOvercommitted(t *testing.T) {
 	w := newMixedWorld(t)
 	for i := range 4 {
-		v := getVM(w.World, w.Done(w.cloudVM(fmt.Sprint("box", i))))
+		v := controltest.GetVM(w.World, w.Done(w.cloudVM(fmt.Sprint("box", i))))
 		if v.Size != "small" || v.Reserved.Memory != 2*controltest.GiB || v.Networks[0].IPAddress != fmt.Sprint("100.65.0.", 100+i) {
 			t.Errorf("got %+v, want a small machine with the host's next address", v)
 		}
@@ -209,7 +213,8 @@ func TestQuotaOfHostIsNotOvercommitted(t *testing.T) {
 
 func TestWrongAssignedAddressesAreNamed(t *testing.T) {
 	w := newMixedWorld(t)
-	taken := getVM(w.World, w.Done(w.s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w.World, "box")))).Networks[0].IPAddress
+	box := w.Done(w.s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w.World, "box")))
+	taken := controltest.GetVM(w.World, box).Networks[0].IPAddress
 	id := w.create(controltest.ClusterSpec("demo", 1))
 	for first, want := range map[string]string{"192.0.2.7": "which is not in subnet net", taken: "which Pleiad has already given out"} {
 		w.Fleet.Host("rack").AssignFrom("vmnet", first)
@@ -231,7 +236,7 @@ func TestSparesOnFixedSizes(t *testing.T) {
 	_, spares := w.keep(spareSpec("worker", 3))
 	w.checkTaken(w.create(controltest.ClusterSpec("demo", 0)), spares, 0) // a spare gives way to the master
 	id := inProject(w.World, store.Clusters, w.Project)[0].ID
-	w.Done(w.s.Clusters.ResizeCluster(t.Context(), id, workers(2)))
+	w.Done(w.s.Clusters.ResizeCluster(t.Context(), id, controltest.Workers(2)))
 	w.checkTaken(id, spares, 2)
 	w.AuditHosts()
 }
@@ -249,7 +254,7 @@ func TestUnfitPoolSubnetsAreRefused(t *testing.T) {
 		"has no gateway": w.subnet("island", "100.67.0.0/24", func(s *model.SubnetCreateSpec) { s.Gateway = "" }),
 		"MTUs differ":    w.subnet("narrow", "100.68.0.0/24", func(s *model.SubnetCreateSpec) { s.MTU = 1400 }),
 		"of subnet net":  w.subnet("twin", "100.64.1.0/24", func(*model.SubnetCreateSpec) {}),
-		"podCidr":        w.subnet("pods", strings.Split(getCluster(w.World, id).PodCIDR, "/")[0]+"/24", func(*model.SubnetCreateSpec) {}),
+		"podCidr":        w.subnet("pods", strings.Split(controltest.GetCluster(w.World, id).PodCIDR, "/")[0]+"/24", func(*model.SubnetCreateSpec) {}),
 	} {
 		_, err := w.addPool(id, model.PoolCreateSpec{Name: "far", SubnetID: subnet}, 0)
 		checkRefusal(t, err, want)
@@ -265,7 +270,7 @@ func TestHostAssignsOnlyMACs(t *testing.T) {
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(100), "rack")
 	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, controltest.ClusterSpec("demo", 2)))
-	subnet := fetch(w, store.Subnets, w.Subnet)
+	subnet := controltest.Fetch(w, store.Subnets, w.Subnet)
 	for _, spec := range rack.Specs() {
 		n := spec.Networks[0]
 		told, err := bootstrap.ParseUserData(spec.UserData)
@@ -292,11 +297,12 @@ func TestVolumeIsCreatedForTheWorkers(t *testing.T) {
 			id := w.create(controltest.ClusterSpec("demo", 0))
 			checkHost := func(name, want string) {
 				t.Helper()
-				volume, err := w.s.Volumes.Create(t.Context(), fetch(w.World, store.Clusters, id), model.VolumeCreateSpec{Name: name, CapacityGB: 1})
+				volume, err := w.s.Volumes.Create(t.Context(), controltest.Fetch(w.World, store.Clusters, id),
+					model.VolumeCreateSpec{Name: name, CapacityGB: 1})
 				if err != nil {
 					t.Fatal(err)
 				}
-				if got := fetch(w.World, store.Disks, volume.ID).Host; got != want {
+				if got := controltest.Fetch(w.World, store.Disks, volume.ID).Host; got != want {
 					t.Errorf("got volume %s on %s, want it on %s", name, got, want)
 				}
 			}

@@ -57,10 +57,10 @@ func (s *storm) converge(ctx context.Context) {
 		for _, n := range (kubernetes.Kind{}).Nodes(c) {
 			want = append(want, n.Name)
 		}
-		if got := listNodeNames(s.World, c.ID); c.State != model.ClusterReady || !slices.Equal(controltest.Sorted(want), got) {
+		if got := controltest.ListNodeNames(s.World, c.ID); c.State != model.ClusterReady || !slices.Equal(controltest.Sorted(want), got) {
 			t.Errorf("cluster %s: got %s with nodes %v, want READY with %v", c.Name, c.State, got, want)
 		}
-		for _, v := range listNodes(s.World, c.ID) {
+		for _, v := range controltest.ListNodes(s.World, c.ID) {
 			if v.State != model.VMStarted || s.power(ctx, v) != hypervisor.Running {
 				t.Errorf("VM %s: got state %s and power %s, want STARTED and running", v.Name, v.State, s.power(ctx, v))
 			}
@@ -91,7 +91,7 @@ func (s *storm) unsettledNode() string {
 		for _, n := range (kubernetes.Kind{}).Nodes(c) {
 			wanted[n.Name] = true
 		}
-		for _, v := range listNodes(s.World, c.ID) {
+		for _, v := range controltest.ListNodes(s.World, c.ID) {
 			if !wanted[v.Name] || v.State != model.VMStarted || !s.Fleet.Host(v.Host).Has(v.ID) {
 				return v.Name
 			}

@@ -90,11 +90,11 @@ func (w *conversionWorld) expectFailure(want string) {
 func (w *conversionWorld) awaitVersion(want string) *model.Cluster {
 	w.T.Helper()
 	controltest.Await(w.World, store.Clusters, "the cluster to be READY", func() bool {
-		cl := getCluster(w.World, w.cluster)
+		cl := controltest.GetCluster(w.World, w.cluster)
 		return cl.State == model.ClusterReady && cl.Conversion == nil
 	})
 
-	cl := getCluster(w.World, w.cluster)
+	cl := controltest.GetCluster(w.World, w.cluster)
 	if current := datadisks.Current(w.Store, cl); cl.Version != want || len(current) != 3 {
 		w.T.Fatalf("got version %s on %d disks, want %s on 3", cl.Version, len(current), want)
 	}

@@ -25,7 +25,7 @@ func newCopyWorld(t *testing.T) *copyWorld {
 		file := controltest.KindImage(t, "CACHE", "v1.0.0", cache+"# "+name, "ready:", "backup: save, restore: load, ready:")
 		return w.Done(w.s.Images.CreateImage(ctx, name, "EAGER", file))
 	}
-	w.enabled, w.ours = getCluster(w.World, w.cluster).ImageID, image("gis")
+	w.enabled, w.ours = controltest.GetCluster(w.World, w.cluster).ImageID, image("gis")
 	image("untested")
 
 	w.large = w.Done(w.s.Tenancy.CreateFlavor(ctx, controltest.VMFlavor("large", 3)))
@@ -40,7 +40,7 @@ func newCopyWorld(t *testing.T) *copyWorld {
 	w.Done(w.s.Backups.SetBackupSchedule(ctx, id, model.BackupSchedule{IntervalMinutes: 360, Keep: 28}))
 
 	w.spec = model.ClusterCreateSpec{Name: "copy", Type: "CACHE", BackupID: w.Done(w.backUp(id))}
-	w.original = getCluster(w.World, id)
+	w.original = controltest.GetCluster(w.World, id)
 	return w
 }
 
@@ -70,7 +70,7 @@ func TestCopyIsLikeItsDeletedOriginal(t *testing.T) {
 	choices := func(c *model.Cluster) []any {
 		return []any{c.ImageID, c.ControlPlane, c.SubnetID, c.AntiAffinity, c.Egress, c.ClusterOptions, c.BackupSchedule}
 	}
-	twin := getCluster(w.World, w.create(w.spec))
+	twin := controltest.GetCluster(w.World, w.create(w.spec))
 	if diff := cmp.Diff(choices(w.original), choices(twin)); diff != "" {
 		t.Errorf("got this copy (-want +got):\n%s", diff)
 	}
@@ -100,8 +100,8 @@ func TestCopyListsWhatIsGone(t *testing.T) {
 	w.Done(w.s.Images.DeleteImage(ctx, w.ours))
 
 	w.expectDifferences(w.spec, map[string]string{
-		"image":        "gis (deleted) -> " + fetch(w.World, store.Images, w.enabled).Name,
-		"subnet":       "vault (deleted) -> " + fetch(w.World, store.Subnets, w.Subnet).Name,
+		"image":        "gis (deleted) -> " + controltest.Fetch(w.World, store.Images, w.enabled).Name,
+		"subnet":       "vault (deleted) -> " + controltest.Fetch(w.World, store.Subnets, w.Subnet).Name,
 		"server nodes": "1 of large with cluster-vm-disk -> 1 of cluster-master-vm with cluster-vm-disk",
 	})
 }
@@ -120,8 +120,8 @@ func TestCopyFromABackupOfAnEarlierRelease(t *testing.T) {
 
 	w.Done(w.s.Clusters.DeleteCluster(t.Context(), w.original.ID))
 	w.expectDifferences(w.spec, map[string]string{
-		"image":                                "not in the backup -> " + fetch(w.World, store.Images, w.enabled).Name,
-		"subnet":                               "not in the backup -> " + fetch(w.World, store.Subnets, w.Subnet).Name,
+		"image":                                "not in the backup -> " + controltest.Fetch(w.World, store.Images, w.enabled).Name,
+		"subnet":                               "not in the backup -> " + controltest.Fetch(w.World, store.Subnets, w.Subnet).Name,
 		"server nodes":                         "not in the backup -> 1 of cluster-master-vm with cluster-vm-disk",
 		"backups, options and outbound access": "not in the backup -> defaults, unless requested",
 	})
@@ -129,7 +129,7 @@ func TestCopyFromABackupOfAnEarlierRelease(t *testing.T) {
 
 func TestCopyOfKubernetesGetsItsControlPlane(t *testing.T) {
 	w := newBackupWorld(t, 128)
-	spec := withMasters("demo", 2, 0)
+	spec := controltest.WithMasters("demo", 2, 0)
 	spec.EtcdCount = 3
 	backup := w.Done(w.backUp(w.create(spec)))
 

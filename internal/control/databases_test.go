@@ -62,7 +62,7 @@ func testWayBack(t *testing.T, servers int, cancel bool) {
 	} else {
 		w.Done(w.changeVersion(id, good))
 	}
-	cl := getCluster(w.World, id)
+	cl := controltest.GetCluster(w.World, id)
 	if cl.ImageID != good || cl.UpgradeCanceled || cl.ExtendedProperties["cluster_version"] != "v1.0.0" {
 		t.Errorf("got the cluster %+v, want it back at v1.0.0", cl)
 	}

@@ -56,7 +56,7 @@ func newUndoWorld(t *testing.T) *undoWorld {
 	w.Fleet.AddHost("h1", sim.DefaultFacts(16, 64*controltest.GiB, 100*controltest.GiB))
 	w.s = w.Start()
 	w.SetUp(w.s, controltest.Memory(4), "h1")
-	w.Done(w.s.Tenancy.CreateFlavor(t.Context(), persistentFlavor))
+	w.Done(w.s.Tenancy.CreateFlavor(t.Context(), controltest.PersistentFlavor))
 	setUndo(w.World, w.s, 7, 0)
 	return w
 }
@@ -69,7 +69,7 @@ func (w *undoWorld) skip(d time.Duration) {
 
 func (w *undoWorld) deletedDisk(project, name string, gb int) string {
 	w.T.Helper()
-	id := w.Done(w.s.Disks.CreateDisk(w.T.Context(), project, diskSpec(name, gb)))
+	id := w.Done(w.s.Disks.CreateDisk(w.T.Context(), project, controltest.DiskSpec(name, gb)))
 	w.Clock.Advance(time.Second)
 	return w.Done(w.s.Disks.DeleteDisk(w.T.Context(), id))
 }
@@ -96,7 +96,7 @@ func (w *undoWorld) newProject(tenant string) string {
 
 func TestVMAndDiskComeBack(t *testing.T) {
 	w, ctx := newUndoWorld(t), t.Context()
-	spec := vmSpec(w.World, "box")
+	spec := controltest.VMSpec(w.World, "box")
 	spec.AttachedDisks = append(spec.AttachedDisks, model.AttachedDiskCreateSpec{Name: "scratch", Flavor: "cluster-vm-disk", CapacityGB: 5})
 	firstVM, firstDisk := w.deletedVM(spec), w.deletedDisk(w.Project, "data", 10)
 	vm, disk := firstVM, firstDisk
@@ -114,7 +114,7 @@ func TestVMAndDiskComeBack(t *testing.T) {
 		vm, disk = w.Done(w.restore(vm, "")), w.Done(w.restore(disk, ""))
 		_, err := w.restore(was, "")
 		_ = controltest.Refused(t, err, model.CodeDeletedNotFound)
-		v, d := getVM(w.World, vm), getDisk(w.World, disk)
+		v, d := controltest.GetVM(w.World, vm), controltest.GetDisk(w.World, disk)
 		if vm == was || v.Instance() != firstVM || d.ID == firstDisk || d.Volume != firstDisk {
 			t.Fatalf("got %+v and %+v, want new ids for what is on the host", v, d)
 		}
@@ -134,7 +134,7 @@ func TestVMAndDiskComeBack(t *testing.T) {
 
 func TestRestoreHappensOnce(t *testing.T) {
 	w := newUndoWorld(t)
-	id := w.deletedVM(vmSpec(w.World, "box"))
+	id := w.deletedVM(controltest.VMSpec(w.World, "box"))
 
 	var wg sync.WaitGroup
 	errs := make([]error, 6)
@@ -157,10 +157,10 @@ func TestRestoreHappensOnce(t *testing.T) {
 
 func TestRestoreNeedsQuotaAndItsTenant(t *testing.T) {
 	w, ctx := newUndoWorld(t), t.Context()
-	id := w.deletedVM(vmSpec(w.World, "box"))
+	id := w.deletedVM(controltest.VMSpec(w.World, "box"))
 	var others []string
 	for i := range 4 {
-		others = append(others, w.Done(w.s.VMs.CreateVM(ctx, w.Project, vmSpec(w.World, fmt.Sprint("vm", i)))))
+		others = append(others, w.Done(w.s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w.World, fmt.Sprint("vm", i)))))
 	}
 	foreign, sibling := w.newProject("rival"), w.newProject("")
 
@@ -196,11 +196,11 @@ func TestWhatIsKeptGivesWay(t *testing.T) {
 		return nil
 	})
 
-	_, err := w.s.Disks.CreateDisk(ctx, w.Project, diskSpec("huge", 101))
+	_, err := w.s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("huge", 101))
 	_ = controltest.Refused(t, err, model.CodeNotEnoughDatastore)
 	awaitKept(w.World, "theirs", "older", "newer")
 
-	id := w.Done(w.s.Disks.CreateDisk(ctx, w.Project, diskSpec("large", 45)))
+	id := w.Done(w.s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("large", 45)))
 	awaitKept(w.World, "theirs", "newer")
 
 	w.Done(w.s.Disks.ResizeDisk(ctx, id, model.DiskResizeOperation{CapacityGB: 85}))
@@ -220,7 +220,7 @@ func TestDeletedVMsDoNotUseUpASubnet(t *testing.T) {
 	w.Done(w.s.Tenancy.SetAddressLimit(ctx, w.Tenant, model.AddressLimitSpec{Limit: "1"}))
 
 	for i := range 5 {
-		spec := vmSpec(w.World, fmt.Sprint("vm", i))
+		spec := controltest.VMSpec(w.World, fmt.Sprint("vm", i))
 		spec.Subnets = []string{subnet}
 		w.Clock.Advance(time.Second)
 		w.deletedVM(spec)
@@ -246,7 +246,7 @@ func TestTenantsLimitSparesTheLatestDeletion(t *testing.T) {
 func TestWhatIsKeptBlocksNothing(t *testing.T) {
 	w, ctx := newUndoWorld(t), t.Context()
 	w.deletedDisk(w.Project, "data", 10)
-	w.deletedVM(vmSpec(w.World, "box"))
+	w.deletedVM(controltest.VMSpec(w.World, "box"))
 
 	w.Done(w.s.Tenancy.DeleteProject(ctx, w.Project))
 	w.Done(w.s.Tenancy.DeleteTenant(ctx, w.Tenant))
@@ -280,7 +280,7 @@ func TestPurgeSurvivesTheServerAndTheHost(t *testing.T) {
 
 	w.Fleet.Host("h1").SetDown(true)
 	w.Done(w.s.Deleted.Purge(ctx, second))
-	fetch(w.World, store.Orphans, second)
+	controltest.Fetch(w.World, store.Orphans, second)
 }
 
 func (w *databaseWorld) delete(o model.ClusterDeleteOptions) string {
@@ -305,19 +305,20 @@ func TestDatabaseComesBack(t *testing.T) {
 			w := newDatabaseWorld(t)
 			setUndo(w.World, w.s, c.days, 0)
 			w.Done(w.grow())
-			disks, was := w.diskIDs(), fetch(w.World, store.Clusters, w.cluster)
-			ca := fetch(w.World, clusters.Secrets, w.cluster).Secrets["ca"]
+			disks, was := w.diskIDs(), controltest.Fetch(w.World, store.Clusters, w.cluster)
+			ca := controltest.Fetch(w.World, clusters.Secrets, w.cluster).Secrets["ca"]
 
 			for range 2 {
 				w.delete(c.options)
 				w.skip(6 * day)
 				w.cluster = w.Done(w.undelete())
 
-				now := fetch(w.World, store.Clusters, w.cluster)
+				now := controltest.Fetch(w.World, store.Clusters, w.cluster)
 				if now.ID == was.ID || now.Endpoint != was.Endpoint || now.ControlPlane.Count != 3 || !slices.Equal(w.diskIDs(), disks) {
 					t.Fatalf("got %+v with the disks %q, want a new id, %s and %q", now, w.diskIDs(), was.Endpoint, disks)
 				}
-				if got := fetch(w.World, clusters.Secrets, w.cluster).Secrets["ca"]; len(ca.Key) == 0 || string(got.Key) != string(ca.Key) {
+				if got := controltest.Fetch(w.World, clusters.Secrets, w.cluster).Secrets["ca"]; len(ca.Key) == 0 ||
+					string(got.Key) != string(ca.Key) {
 					t.Error("got another CA")
 				}
 				awaitKept(w.World)
@@ -347,11 +348,11 @@ func TestDatabaseStartsFromOneDisk(t *testing.T) {
 	setUndo(w.World, w.s, 7, 0)
 	w.Done(w.grow())
 	w.delete(model.ClusterDeleteOptions{Volumes: true})
-	newest := fetch(w.World, store.Remains, w.cluster).Undo.Newest
+	newest := controltest.Fetch(w.World, store.Remains, w.cluster).Undo.Newest
 
 	task := w.holdAt("serve", w.undelete)
 	for _, id := range w.diskIDs() {
-		if attached := len(fetch(w.World, store.Disks, id).VMs) > 0; attached != slices.Contains(newest, id) {
+		if attached := len(controltest.Fetch(w.World, store.Disks, id).VMs) > 0; attached != slices.Contains(newest, id) {
 			t.Errorf("disk %s: got attached %t before the founder serves; the newest data is on %q", id, attached, newest)
 		}
 	}
@@ -360,7 +361,7 @@ func TestDatabaseStartsFromOneDisk(t *testing.T) {
 	w.Kill()
 	w.s, w.cluster = w.Start(), task.Entity.ID
 	w.delete(model.ClusterDeleteOptions{Volumes: true})
-	if again := fetch(w.World, store.Remains, w.cluster).Undo.Newest; !slices.Equal(again, newest) {
+	if again := controltest.Fetch(w.World, store.Remains, w.cluster).Undo.Newest; !slices.Equal(again, newest) {
 		t.Errorf("got the newest disks %q, want %q", again, newest)
 	}
 
@@ -386,7 +387,7 @@ func TestKubernetesGetsItsVolumesBack(t *testing.T) {
 	w, ctx := newBackupWorld(t, 64), t.Context()
 	setUndo(w.World, w.s, 7, 0)
 	id := w.create(controltest.ClusterSpec("demo", 1))
-	cl := fetch(w.World, store.Clusters, id)
+	cl := controltest.Fetch(w.World, store.Clusters, id)
 
 	volumes := map[string]string{}
 	for _, name := range []string{"orders", "cache", "logs"} {
@@ -398,7 +399,7 @@ func TestKubernetesGetsItsVolumesBack(t *testing.T) {
 	}
 	checkVolumes := func(clusterID string) {
 		t.Helper()
-		got, err := w.s.Volumes.List(fetch(w.World, store.Clusters, clusterID))
+		got, err := w.s.Volumes.List(controltest.Fetch(w.World, store.Clusters, clusterID))
 		if err != nil || len(got) != 2 || got[0].ID != volumes["orders"] || got[1].ID != volumes["logs"] {
 			t.Errorf("got %+v, %v, want orders and logs of %v", got, err, volumes)
 		}
@@ -428,7 +429,7 @@ func TestRestoreOfVolumesNeedsQuota(t *testing.T) {
 	w, ctx := newBackupWorld(t, 64), t.Context()
 	setUndo(w.World, w.s, 7, 0)
 	id := w.create(controltest.ClusterSpec("demo", 1))
-	cl := fetch(w.World, store.Clusters, id)
+	cl := controltest.Fetch(w.World, store.Clusters, id)
 	v, err := w.s.Volumes.Create(ctx, cl, model.VolumeCreateSpec{Name: "orders", Claim: "shop/orders", CapacityGB: 5})
 	if err != nil {
 		t.Fatal(err)
@@ -455,5 +456,5 @@ func TestRestoreOfVolumesNeedsQuota(t *testing.T) {
 	if got := fmt.Sprint(task.Steps[0].Warnings); task.State != model.TaskCompleted || !strings.Contains(got, "demo/shop/orders") {
 		t.Errorf("got %s with the warnings %s, want a success that names the volume", controltest.Describe(task), got)
 	}
-	fetch(w.World, store.Deleted, v.ID)
+	controltest.Fetch(w.World, store.Deleted, v.ID)
 }

@@ -35,14 +35,14 @@ func (w deviceWorld) flavor(name string, devices model.Devices) (*model.Task, er
 }
 
 func (w deviceWorld) vm(name, flavor string) (*model.Task, error) {
-	spec := vmSpec(w.World, name)
+	spec := controltest.VMSpec(w.World, name)
 	spec.Flavor = flavor
 	return w.s.VMs.CreateVM(w.T.Context(), w.Project, spec)
 }
 
 func TestDevicesAreNeverOverbooked(t *testing.T) {
 	w, ctx := newDeviceWorld(t), t.Context()
-	if plain := getVM(w.World, w.Done(w.vm("plain", "cluster-other-vm"))); plain.Host != "h1" {
+	if plain := controltest.GetVM(w.World, w.Done(w.vm("plain", "cluster-other-vm"))); plain.Host != "h1" {
 		t.Errorf("got a VM without devices on %s, want it on h1", plain.Host)
 	}
 	var created atomic.Int32
@@ -106,7 +106,7 @@ func TestPoolWithDevices(t *testing.T) {
 
 	w.Done(w.changeVersion(id, w.NewImage(w.s, "newer", controltest.NewerVersion)))
 	w.checkPlaces(id, "master h1", "worker gpus", "worker gpus")
-	usage := fetch(w.World, store.Projects, w.Project).ResourceTicket.Usage
+	usage := controltest.Fetch(w.World, store.Projects, w.Project).ResourceTicket.Usage
 	for _, key := range []string{"vm.device", "vm.device.10de-20b5"} {
 		if !slices.Contains(usage, model.QuotaLineItem{Key: key, Value: 2, Unit: model.UnitCount}) {
 			t.Errorf("got the usage %v, want 2 of %s", usage, key)

@@ -40,16 +40,16 @@ func TestHostRoutesTheClustersAddress(t *testing.T) {
 	routesTo := func(name string) {
 		t.Helper()
 		controltest.Await(w.World, store.Clusters, "the route to "+name, func() bool {
-			c := model.ConditionOf(fetch(w.World, store.Clusters, id).Conditions, endpoints.ConditionRouted)
+			c := model.ConditionOf(controltest.Fetch(w.World, store.Clusters, id).Conditions, endpoints.ConditionRouted)
 			return c.Status == "True" && strings.HasSuffix(c.Message, name)
 		})
-		if got := fetch(w.World, store.VMs, host.Receiver(address)).Name; got != name {
+		if got := controltest.Fetch(w.World, store.VMs, host.Receiver(address)).Name; got != name {
 			t.Errorf("got the route to %s, want %s", got, name)
 		}
 	}
 	routesTo("demo-master-1")
-	for _, v := range listNodes(w.World, id) {
-		files := filesOf(fetch(w.World, nodes.Plans, v.ID).Steps...)
+	for _, v := range controltest.ListNodes(w.World, id) {
+		files := filesOf(controltest.Fetch(w.World, nodes.Plans, v.ID).Steps...)
 		if v.Role == "master" && !strings.Contains(files, "unicast_peer {\n    "+address+"\n  }") || !v.Networks[0].NoFloating {
 			t.Errorf("got %+v and these files for %s, want no peers and no load balancers:\n%s", v.Networks, v.Name, files)
 		}
@@ -64,7 +64,8 @@ func TestHostRoutesTheClustersAddress(t *testing.T) {
 	serving.Store("demo-master-2")
 	w.Nodes.ReportAll()
 	awaitReason(w.World, id, endpoints.ConditionRouted, "False", string(model.CodeInsufficientCapacity))
-	if c := model.ConditionOf(fetch(w.World, store.Clusters, id).Conditions, endpoints.ConditionRouted); !strings.Contains(c.Message, "is full") || c.Action != "raise its limit" {
+	c := model.ConditionOf(controltest.GetCluster(w.World, id).Conditions, endpoints.ConditionRouted)
+	if !strings.Contains(c.Message, "is full") || c.Action != "raise its limit" {
 		t.Errorf("got %+v, want the cause and the next action", c)
 	}
 	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
@@ -82,7 +83,7 @@ func TestHostRoutesTheClustersAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	controltest.Await(w.World, store.Hosts, "the host to fail its check", func() bool {
-		return fetch(w.World, store.Hosts, hostID).Unreachable() != nil
+		return controltest.Fetch(w.World, store.Hosts, hostID).Unreachable() != nil
 	})
 	serving.Store("demo-master-1")
 	w.Nodes.ReportAll()

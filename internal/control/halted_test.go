@@ -29,10 +29,10 @@ func haltNode(t *testing.T, name string) halt {
 	w := controltest.New(t, nil)
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(30), "h1", "h2", "h3")
-	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, withMasters("demo", 3, 1)))
+	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, controltest.WithMasters("demo", 3, 1)))
 	w.Stop()
 
-	all := listNodes(w, id)
+	all := controltest.ListNodes(w, id)
 	h := halt{w.Step(), w, id, all[slices.IndexFunc(all, func(v *model.VM) bool { return v.Name == name })]}
 	h.pass(0)
 	h.Nodes.Tracker.Heard(h.node.ID, w.Clock.Now().UnixMilli())
@@ -53,7 +53,7 @@ func refuseStarts(w *controltest.World, id string) {
 func (h halt) pass(d time.Duration) {
 	h.w.T.Helper()
 	h.w.Clock.Advance(d + time.Millisecond)
-	for _, v := range listNodes(h.w, h.cluster) {
+	for _, v := range controltest.ListNodes(h.w, h.cluster) {
 		if v.ID != h.node.ID {
 			h.Nodes.Tracker.Heard(v.ID, h.w.Clock.Now().UnixMilli())
 		}
@@ -69,10 +69,10 @@ func (h halt) pass(d time.Duration) {
 }
 
 func (h halt) condition(name string) model.Condition {
-	return model.ConditionOf(getCluster(h.w, h.cluster).Conditions, name)
+	return model.ConditionOf(controltest.GetCluster(h.w, h.cluster).Conditions, name)
 }
 
-func (h halt) isReplaced() bool { return len(listNodes(h.w, h.cluster)) > 4 }
+func (h halt) isReplaced() bool { return len(controltest.ListNodes(h.w, h.cluster)) > 4 }
 
 func TestNodeThatCannotStart(t *testing.T) {
 	t.Parallel()
@@ -84,9 +84,9 @@ func TestNodeThatCannotStart(t *testing.T) {
 		h.pass(20 * time.Second)
 	}
 	for object, got := range map[string]model.Condition{
-		"VM":      model.ConditionOf(getVM(h.w, h.node.ID).Conditions, vms.ConditionRunning),
+		"VM":      model.ConditionOf(controltest.GetVM(h.w, h.node.ID).Conditions, vms.ConditionRunning),
 		"cluster": h.condition(model.ConditionNodesRunning),
-		"host":    model.ConditionOf(fetch(h.w, store.Hosts, h.node.HostID).Conditions, model.ConditionProgressing),
+		"host":    model.ConditionOf(controltest.Fetch(h.w, store.Hosts, h.node.HostID).Conditions, model.ConditionProgressing),
 	} {
 		if got.Status != "False" || !strings.HasSuffix(got.Message, want) {
 			t.Errorf("%s: got condition %+v, want %q", object, got, want)
@@ -96,7 +96,7 @@ func TestNodeThatCannotStart(t *testing.T) {
 		t.Error("got the stopped node as the leader, want another")
 	}
 
-	other := listNodes(h.w, h.cluster)[1]
+	other := controltest.ListNodes(h.w, h.cluster)[1]
 	_, err := h.Servicing.Restart(t.Context(), h.cluster, other.ID, model.NodeRestartSpec{})
 	if refusal := controltest.Refused(t, err, model.CodeStateError); !strings.Contains(refusal.Message, "quorum") {
 		t.Errorf("got %v, want a refusal to restart a second master", refusal)
@@ -106,7 +106,7 @@ func TestNodeThatCannotStart(t *testing.T) {
 		h.pass(20 * time.Second)
 	}
 	if !h.isReplaced() {
-		t.Errorf("got no successor after five minutes; conditions: %+v", getCluster(h.w, h.cluster).Conditions)
+		t.Errorf("got no successor after five minutes; conditions: %+v", controltest.GetCluster(h.w, h.cluster).Conditions)
 	}
 }
 
@@ -120,14 +120,14 @@ func TestNodeStartsOnceTheCauseIsGone(t *testing.T) {
 
 	h.w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
 	h.pass(time.Second)
-	if got := getCluster(h.w, h.cluster).NotReadyNodes; !slices.Equal(got, []string{h.node.Name}) {
+	if got := controltest.GetCluster(h.w, h.cluster).NotReadyNodes; !slices.Equal(got, []string{h.node.Name}) {
 		t.Errorf("before its heartbeat: got the nodes %v not ready, want the one that boots", got)
 	}
 
 	h.Nodes.Tracker.Heard(h.node.ID, h.w.Clock.Now().UnixMilli())
 	h.pass(time.Second)
-	host := fetch(h.w, store.Hosts, h.node.HostID)
-	left := slices.Concat(getVM(h.w, h.node.ID).Conditions, host.Conditions, getCluster(h.w, h.cluster).Conditions)
+	host := controltest.Fetch(h.w, store.Hosts, h.node.HostID)
+	left := slices.Concat(controltest.GetVM(h.w, h.node.ID).Conditions, host.Conditions, controltest.GetCluster(h.w, h.cluster).Conditions)
 	if i := slices.IndexFunc(left, func(c model.Condition) bool { return strings.Contains(c.Message, "cannot start") }); i >= 0 {
 		t.Errorf("got condition %+v, want none about the start", left[i])
 	}
@@ -141,11 +141,11 @@ func TestNodeGetsTimeToBootOnce(t *testing.T) {
 	t.Parallel()
 	h := haltNode(t, "demo-worker-0")
 	h.pass(time.Minute)
-	first := getVM(h.w, h.node.ID).RestartedTime
+	first := controltest.GetVM(h.w, h.node.ID).RestartedTime
 
 	h.w.Fleet.Host(h.node.Host).PowerOff(h.node.ID)
 	h.pass(time.Minute)
-	if got := getVM(h.w, h.node.ID).RestartedTime; first == 0 || got != first {
+	if got := controltest.GetVM(h.w, h.node.ID).RestartedTime; first == 0 || got != first {
 		t.Errorf("got the times of boot %d and %d, want only the first", first, got)
 	}
 	if got := h.condition("NodesReady"); got.Status == "True" || !strings.Contains(got.Message, "has not reported for 2 minutes") {
@@ -160,7 +160,7 @@ func TestSilenceOutlastsTheServer(t *testing.T) {
 
 	next := h.w.Controller("stepper")
 	t.Cleanup(next.Sessions.Close)
-	v, err := next.Clusters.View(getCluster(h.w, h.cluster))
+	v, err := next.Clusters.View(controltest.GetCluster(h.w, h.cluster))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -173,8 +173,8 @@ func TestSilenceOutlastsTheServer(t *testing.T) {
 
 func TestStandaloneVMThatCannotStart(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
-	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w, s := controltest.SetUpForVMs(t, "h1")
+	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "box")))
 	w.Done(s.VMs.StartVM(t.Context(), id))
 	w.Stop()
 
@@ -187,7 +187,7 @@ func TestStandaloneVMThatCannotStart(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	got := model.ConditionOf(getVM(w, id).Conditions, vms.ConditionRunning)
+	got := model.ConditionOf(controltest.GetVM(w, id).Conditions, vms.ConditionRunning)
 	if got.Message != "host h1 cannot start box: missing source /srv/extra" || got.Time == 0 {
 		t.Errorf("got condition %+v, want the host's error", got)
 	}
@@ -209,8 +209,8 @@ func (f failing) Reconcile(context.Context, *reconcile.Writer, string) (time.Dur
 
 func TestRepeatedErrorsAreShown(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
-	vm := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w, s := controltest.SetUpForVMs(t, "h1")
+	vm := w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "box")))
 	w.Stop()
 
 	stepper, cause, gone := w.Step(), errors.New("write /srv/secret: no space left"), false
@@ -221,7 +221,9 @@ func TestRepeatedErrorsAreShown(t *testing.T) {
 			_, _ = stepper.Reconcile(t.Context(), "test-work", id)
 		}
 	}
-	shown := func() model.Condition { return model.ConditionOf(getVM(w, vm).Conditions, model.ConditionProgressing) }
+	shown := func() model.Condition {
+		return model.ConditionOf(controltest.GetVM(w, vm).Conditions, model.ConditionProgressing)
+	}
 	status := func() string {
 		s, err := stepper.Status(t.Context())
 		if err != nil {

@@ -111,7 +111,7 @@ func TestLatestAvoidsWhatARestoreHasDiscarded(t *testing.T) {
 		t.Errorf("got %s with the warnings %v, want success and NoFirstBackup", controltest.Describe(task), warningCodes(task))
 	}
 
-	saved, err := w.s.Backups.LastSaved(getCluster(w.World, w.cluster), "", "")
+	saved, err := w.s.Backups.LastSaved(controltest.GetCluster(w.World, w.cluster), "", "")
 	w.check(err)
 	for _, got := range []model.RestorePoint{w.point("latest"), saved} {
 		if got.Backup.ID != first || got.Time != good.String() || len(got.Warnings) != 1 {
@@ -157,7 +157,7 @@ func TestRecoveryStartsAnotherLog(t *testing.T) {
 	w.Done(w.upload("VOTING", "v1.0.0", cache+"backups: {format: rdb, changeLog: true}", "CACHE", "VOTING",
 		"ready:", "votes: true, count: 3, demote: vote, revive: alone, backup: save, unpack: read, restore: load, ready:"))
 	w.cluster = w.create(model.ClusterCreateSpec{Name: "three", Type: "VOTING"})
-	w.node = listNodes(w.World, w.cluster)[0].ID
+	w.node = controltest.ListNodes(w.World, w.cluster)[0].ID
 	first := w.backup(w.Done(w.backUp(w.cluster)))
 	w.check(w.put("one", "missed"))
 	w.mark("one")
@@ -182,8 +182,8 @@ func TestRecoveryStartsAnotherLog(t *testing.T) {
 		t.Errorf("got the old log %+v, the backup %+v and the replayed file %q; want a closed log, another one, and missed", old, latest, &replayed)
 	}
 
-	controltest.Await(w.World, store.VMs, "three nodes", func() bool { return len(listNodes(w.World, w.cluster)) == 3 })
-	w.node = listNodes(w.World, w.cluster)[0].ID
+	controltest.Await(w.World, store.VMs, "three nodes", func() bool { return len(controltest.ListNodes(w.World, w.cluster)) == 3 })
+	w.node = controltest.ListNodes(w.World, w.cluster)[0].ID
 	w.check(w.put("one", "new"))
 	w.refused(w.s.ChangeLogs.GetChanges(ctx, w.node, "one", io.Discard), model.CodeAccessForbidden)
 }

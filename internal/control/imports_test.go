@@ -51,7 +51,7 @@ func newImportWorld(t *testing.T) *importWorld {
 
 	w.Done(w.upload("CACHE", "v1.0.0", cache, "ready:", "import: load, ready:"))
 	w.cluster = w.create(model.ClusterCreateSpec{Name: "db", Type: "CACHE"})
-	w.node = listNodes(w.World, w.cluster)[0].ID
+	w.node = controltest.ListNodes(w.World, w.cluster)[0].ID
 	return w
 }
 
@@ -121,7 +121,7 @@ func TestOnlyTheImportingNodeReadsTheFile(t *testing.T) {
 	var got strings.Builder
 	w.check(w.s.Imports.Download(ctx, w.node, upload.ID, &got))
 	w.refused(w.s.Imports.Download(ctx, w.node, foreign.ID, io.Discard), model.CodeAccessForbidden)
-	w.refused(w.s.Imports.Download(ctx, listNodes(w.World, other)[0].ID, upload.ID, io.Discard), model.CodeAccessForbidden)
+	w.refused(w.s.Imports.Download(ctx, controltest.ListNodes(w.World, other)[0].ID, upload.ID, io.Discard), model.CodeAccessForbidden)
 
 	w.results <- nil
 	w.Done(task, nil)

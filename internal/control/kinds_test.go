@@ -51,12 +51,12 @@ func (w *kindWorld) changeVersion(id, imageID string) (*model.Task, error) {
 func (w *kindWorld) checkShape(id, want string) {
 	w.T.Helper()
 	roles := map[string]int{}
-	for _, v := range listNodes(w.World, id) {
+	for _, v := range controltest.ListNodes(w.World, id) {
 		if !v.Deleting {
 			roles[v.Role]++
 		}
 	}
-	if got := shape(roles, getCluster(w.World, id).Settings); got != want {
+	if got := shape(roles, controltest.GetCluster(w.World, id).Settings); got != want {
 		w.T.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -110,7 +110,7 @@ func TestImageOfVMCarriesNoKind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if img := fetch(w, store.Images, "exported"); img.Node != nil {
+	if img := controltest.Fetch(w, store.Images, "exported"); img.Node != nil {
 		t.Errorf("got node image %+v, want a plain one", img.Node)
 	}
 	_, err = s.Clusters.PreviewCluster(t.Context(), w.Project, model.ClusterCreateSpec{Name: "a", Type: "QUEUE", ImageID: "exported"})
@@ -220,7 +220,7 @@ func TestClusterKeepsTheKindOfItsImage(t *testing.T) {
 	_, err = w.s.Clusters.CreateCluster(ctx, w.Project, smallQueue("other", nil))
 	_ = controltest.Refused(t, err, model.CodeClusterTypeNotConfigured)
 	checkVariable("QUEUE_URL")
-	lost := loseNode(w.World, w.s, id, "demo-consumer-0")
+	lost := controltest.LoseNode(w.World, w.s, id, "demo-consumer-0")
 	controltest.Await(w.World, store.VMs, "the lost node to be replaced", func() bool {
 		_, err := store.VMs.Get(w.Store, lost)
 		return err != nil
@@ -254,9 +254,9 @@ func TestClusterLeavesAKindThatDoesNotLoad(t *testing.T) {
 		img.Node.Definition["kind.yaml"] += "obsolete: true\n"
 		return store.Images.Put(tx, img)
 	})
-	touchCluster(w.World, moved)
+	controltest.TouchCluster(w.World, moved)
 	controltest.Await(w.World, store.Clusters, "the cause in a condition", func() bool {
-		return strings.Contains(model.ConditionOf(getCluster(w.World, moved).Conditions, "Reconciled").Message, "obsolete")
+		return strings.Contains(model.ConditionOf(controltest.GetCluster(w.World, moved).Conditions, "Reconciled").Message, "obsolete")
 	})
 	_, err := w.resize(moved, "console", 1)
 	checkRefusal(t, err, "move cluster moved to another image")
@@ -298,7 +298,7 @@ func TestKindIsRestoredInPlaceAndCopied(t *testing.T) {
 	controltest.Await(w.World, store.ClusterBackups, "a scheduled backup", func() bool { return len(w.completed()) > 0 })
 	backup := w.completed()[0]
 	nodeIDs := func() (ids []string) {
-		for _, v := range listNodes(w.World, id) {
+		for _, v := range controltest.ListNodes(w.World, id) {
 			ids = append(ids, v.ID)
 		}
 		return ids
@@ -313,7 +313,7 @@ func TestKindIsRestoredInPlaceAndCopied(t *testing.T) {
 	w.s = w.Start()
 	w.Done(task, err)
 	w.checkRestored(backup)
-	if got := nodeIDs(); fmt.Sprint(got) != fmt.Sprint(before) || getCluster(w.World, id).Restore != nil {
+	if got := nodeIDs(); fmt.Sprint(got) != fmt.Sprint(before) || controltest.GetCluster(w.World, id).Restore != nil {
 		t.Errorf("got nodes %v after the restore, want %v and no running restore", got, before)
 	}
 

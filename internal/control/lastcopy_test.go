@@ -42,7 +42,7 @@ func newDatabaseWorld(t *testing.T) *databaseWorld {
 
 	w.Done(w.upload("CACHE", "v1.0.0", cache, "ready:", "votes: true, backup: save, restore: load, ready:"))
 	w.cluster = w.create(model.ClusterCreateSpec{Name: "db", Type: "CACHE"})
-	w.node, w.disk = listNodes(w.World, w.cluster)[0].ID, w.diskIDs()[0]
+	w.node, w.disk = controltest.ListNodes(w.World, w.cluster)[0].ID, w.diskIDs()[0]
 	return w
 }
 
@@ -59,7 +59,7 @@ func (w *databaseWorld) holdAt(step string, start func() (*model.Task, error)) *
 func (w *databaseWorld) grow() (*model.Task, error) { return w.resize(w.cluster, "server", 3) }
 
 func (w *databaseWorld) shrink(nodes ...string) (*model.Task, error) {
-	op := controlPlane(1)
+	op := controltest.ControlPlane(1)
 	op.Nodes = nodes
 	return w.s.Clusters.ResizeCluster(w.T.Context(), w.cluster, op)
 }
@@ -75,9 +75,11 @@ func (w *databaseWorld) upgrade() (*model.Task, error) {
 
 func (w *databaseWorld) checkServesFromFirstDisk() {
 	w.T.Helper()
-	nodes := listNodes(w.World, w.cluster)
-	got := slices.DeleteFunc(w.diskIDs(), func(id string) bool { return id != w.disk && fetch(w.World, store.Disks, id).IsSetAside() })
-	if len(nodes) != 1 || !slices.Equal(got, []string{w.disk}) || fetch(w.World, store.Disks, w.disk).NodeID != nodes[0].ID {
+	nodes := controltest.ListNodes(w.World, w.cluster)
+	got := slices.DeleteFunc(w.diskIDs(), func(id string) bool {
+		return id != w.disk && controltest.Fetch(w.World, store.Disks, id).IsSetAside()
+	})
+	if len(nodes) != 1 || !slices.Equal(got, []string{w.disk}) || controltest.Fetch(w.World, store.Disks, w.disk).NodeID != nodes[0].ID {
 		w.T.Errorf("got %d nodes and the disks %q, want one node with %s", len(nodes), got, w.disk)
 	}
 	w.AuditHosts()
@@ -149,7 +151,7 @@ func (w *databaseWorld) setAside() {
 	w.hold.Store("")
 
 	task := w.Finished(w.recover(backup))
-	d := fetch(w.World, store.Disks, w.disk)
+	d := controltest.Fetch(w.World, store.Disks, w.disk)
 	if got := fmt.Sprint(task.Steps[0].Warnings); task.State != model.TaskCompleted || !strings.Contains(got, d.Name) {
 		w.T.Fatalf("got %s with the warnings %s, want a success that names disk %s", controltest.Describe(task), got, d.Name)
 	}
@@ -213,7 +215,7 @@ func TestDiskThatIsUsedAgainStays(t *testing.T) {
 			w.setAside()
 			w.Done(use(w))
 
-			if d := fetch(w.World, store.Disks, w.disk); d.IsSetAside() || len(d.Cost) == 0 {
+			if d := controltest.Fetch(w.World, store.Disks, w.disk); d.IsSetAside() || len(d.Cost) == 0 {
 				t.Errorf("got %+v, want an ordinary disk with a cost", d)
 			}
 			w.AuditHosts()

@@ -51,8 +51,8 @@ func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 			w.SetUp(s, controltest.Memory(30), "h1", "h2", "h3", "h4")
 			ctx := context.Background()
 			before := w.Dump()
-			id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, withMasters("demo", masters, 4)))
-			vms := listNodes(w, id)
+			id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.WithMasters("demo", masters, 4)))
+			vms := controltest.ListNodes(w, id)
 			dead := vms[slices.IndexFunc(vms, func(v *model.VM) bool {
 				return (masters == 1) == (v.Role == "worker") && v.Host != vms[0].Host
 			})]
@@ -67,13 +67,13 @@ func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 				<-w.Nodes.Ended(id)
 			}
 			w.Done(s.Hosts.SyncHost(ctx, dead.HostID))
-			controltest.Await(w, store.Hosts, "the host to be unreachable", func() bool { return !fetch(w, store.Hosts, dead.HostID).Answers() })
+			controltest.Await(w, store.Hosts, "the host to be unreachable", func() bool { return !controltest.Fetch(w, store.Hosts, dead.HostID).Answers() })
 			all := strings.Join(names, "\n")
 			unready.Store(&all)
 			w.Nodes.ReportAll()
-			advanceWithHeartbeats(w, s, id, 10*time.Minute, lost...)
+			controltest.AdvanceWithHeartbeats(w, s, id, 10*time.Minute, lost...)
 			for left := lost; len(left) > 0; { // the cluster replaces nodes one at a time
-				advanceWithHeartbeats(w, s, id, hosts.OrphanAfter+time.Second, lost...)
+				controltest.AdvanceWithHeartbeats(w, s, id, hosts.OrphanAfter+time.Second, lost...)
 				controltest.Await(w, store.VMs, "the deletion of the next lost node", func() bool {
 					return slices.ContainsFunc(left, func(id string) bool {
 						v, err := store.VMs.Get(w.Store, id)
@@ -82,22 +82,22 @@ func TestNodesOfDeadHostAreReplaced(t *testing.T) {
 				})
 				left = slices.DeleteFunc(slices.Clone(left), func(id string) bool { _, err := store.VMs.Get(w.Store, id); return err != nil })
 			}
-			awaitHealthy(w, id, masters+4, lost...)
+			controltest.AwaitHealthy(w, id, masters+4, lost...)
 			events, err := s.History.Events(id)
 			for _, name := range names {
 				if !slices.ContainsFunc(events, func(e model.ClusterEvent) bool { return e.Type == "node" && e.Subject == name }) {
 					t.Errorf("got history %+v, %v; want the replacement of %s", events, err, name)
 				}
 			}
-			for _, v := range listNodes(w, id) {
+			for _, v := range controltest.ListNodes(w, id) {
 				if slices.Contains(names, v.Name) {
 					t.Errorf("%s reuses the name of a node that may still be running", v.Name)
 				}
 			}
 			w.Audit()
 			w.Fleet.Host(dead.Host).SetDown(false)
-			triggerHostCheck(w, s, dead.HostID)
-			controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(listOrphans(w)) == 0 })
+			controltest.TriggerHostCheck(w, s, dead.HostID)
+			controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(controltest.ListOrphans(w)) == 0 })
 			w.Done(s.Clusters.DeleteCluster(ctx, id))
 			w.AuditHosts()
 			controltest.Same(t, before, w.Dump())
@@ -115,24 +115,24 @@ func TestOrphanKeepsNameAndAddress(t *testing.T) {
 	ctx := context.Background()
 	before := w.Dump()
 	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
-	vms := listNodes(w, id)
+	vms := controltest.ListNodes(w, id)
 	removed := vms[slices.IndexFunc(vms, func(v *model.VM) bool { return v.Role == "worker" && v.Host != vms[0].Host })]
 	w.Fleet.Host(removed.Host).SetDown(true)
-	task, err := s.Clusters.ResizeCluster(ctx, id, resizeWithout(1, removed.Name))
-	controltest.Await(w, store.VMs, "the worker's deletion to start", func() bool { return getVM(w, removed.ID).Deleting })
+	task, err := s.Clusters.ResizeCluster(ctx, id, controltest.ResizeWithout(1, removed.Name))
+	controltest.Await(w, store.VMs, "the worker's deletion to start", func() bool { return controltest.GetVM(w, removed.ID).Deleting })
 	advanceUntilOrphaned(w, removed.Host)
 	w.Done(task, err)
-	w.Done(s.Clusters.ResizeCluster(ctx, id, workers(2)))
-	if names := listNodeNames(w, id); slices.Contains(names, removed.Name) {
+	w.Done(s.Clusters.ResizeCluster(ctx, id, controltest.Workers(2)))
+	if names := controltest.ListNodeNames(w, id); slices.Contains(names, removed.Name) {
 		t.Errorf("the name of orphan %s on host %s was reused: got nodes %v", removed.Name, removed.Host, names)
 	}
 
-	master := listNodes(w, id)[0]
-	endpoint := getCluster(w, id).ExtendedProperties["endpoint_ip"]
+	master := controltest.ListNodes(w, id)[0]
+	endpoint := controltest.GetCluster(w, id).ExtendedProperties["endpoint_ip"]
 	w.Fleet.Host(master.Host).SetDown(true)
 	task, err = s.Clusters.DeleteCluster(ctx, id)
 	controltest.Await(w, store.VMs, "all VM deletions to start", func() bool {
-		return !slices.ContainsFunc(listNodes(w, id), func(v *model.VM) bool { return !v.Deleting })
+		return !slices.ContainsFunc(controltest.ListNodes(w, id), func(v *model.VM) bool { return !v.Deleting })
 	})
 	advanceUntilOrphaned(w, master.Host)
 	w.Done(task, err)
@@ -145,7 +145,7 @@ func TestOrphanKeepsNameAndAddress(t *testing.T) {
 	for _, h := range []string{removed.Host, master.Host} {
 		w.Fleet.Host(h).SetDown(false)
 	}
-	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(listOrphans(w)) == 0 })
+	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(controltest.ListOrphans(w)) == 0 })
 	w.AuditHosts()
 	controltest.Same(t, before, w.Dump())
 }
@@ -192,7 +192,7 @@ func TestHostWithManyNodes(t *testing.T) {
 		w.Done(task, nil)
 	}
 	w.Done(s.Hosts.DeleteHost(ctx, w.Hosts[0]))
-	if left := listOrphans(w); len(left) > 0 {
+	if left := controltest.ListOrphans(w); len(left) > 0 {
 		t.Errorf("got %d orphans, want 0", len(left))
 	}
 	w.Audit()
@@ -229,7 +229,7 @@ func TestStaleReportIsIgnored(t *testing.T) {
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(20), "h1")
 	ctx := context.Background()
-	node := listNodes(w, w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 0))))[0].ID
+	node := controltest.ListNodes(w, w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 0))))[0].ID
 	last, err := nodes.Reports.Get(w.Store, node)
 	if err != nil {
 		t.Fatal(err)

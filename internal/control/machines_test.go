@@ -31,11 +31,11 @@ func TestHostWithSeveralMachines(t *testing.T) {
 	t.Parallel()
 	w, s := machinesWorld(t, nil)
 	ctx := t.Context()
-	strict := withMasters("strict", 3, 1)
+	strict := controltest.WithMasters("strict", 3, 1)
 	strict.AntiAffinity = model.StrictAntiAffinity
 	a := w.Done(s.Clusters.CreateCluster(ctx, w.Project, strict))
 	b := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("loose", 1)))
-	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "plain")))
+	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "plain")))
 	got := map[string]int{}
 	for _, v := range w.Fleet.Host("h1").Specs() {
 		got[v.Tenant+"/"+v.Project+"/"+v.Cluster+" "+v.Apart]++
@@ -50,7 +50,7 @@ func TestHostWithSeveralMachines(t *testing.T) {
 	if !maps.Equal(got, want) {
 		t.Errorf("got groups %v, want %v", got, want)
 	}
-	_, err := s.Clusters.ResizeCluster(ctx, a, workers(4))
+	_, err := s.Clusters.ResizeCluster(ctx, a, controltest.Workers(4))
 	controltest.Refused(t, err, model.CodeUnfulfillableAffinities)
 	w.Done(s.Tenancy.CreateFlavor(ctx, controltest.VMFlavor("huge", 5)))
 	_, err = s.VMs.ResizeVM(ctx, vm, model.VMResizeOperation{Flavor: "huge"})
@@ -66,17 +66,17 @@ func TestHostTaskSurvivesCrash(t *testing.T) {
 		}
 		return nil
 	})
-	task, err := s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "slow"))
+	task, err := s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "slow"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	id := task.Entity.ID
-	controltest.Await(w, store.VMs, "the host's task to be recorded", func() bool { return getVM(w, id).HostTask != "" })
+	controltest.Await(w, store.VMs, "the host's task to be recorded", func() bool { return controltest.GetVM(w, id).HostTask != "" })
 	w.Kill()
 	w.Repaired.Store(true)
 	w.Start()
 	w.Done(task, nil)
-	if got, left := w.Fleet.Host("h1").Specs()[0].Task, getVM(w, id).HostTask; got != "create-"+id || left != "" {
+	if got, left := w.Fleet.Host("h1").Specs()[0].Task, controltest.GetVM(w, id).HostTask; got != "create-"+id || left != "" {
 		t.Errorf("got task %q in the driver and %q in the store, want the recorded one and none", got, left)
 	}
 }
@@ -94,13 +94,13 @@ func TestAdditionalSubnets(t *testing.T) {
 	controltest.Refused(t, err, model.CodeInvalidNetworkConfig)
 	spec.AdditionalSubnetIDs = []string{storage}
 	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, spec))
-	w.Done(s.Clusters.ResizeCluster(ctx, id, workers(2)))
+	w.Done(s.Clusters.ResizeCluster(ctx, id, controltest.Workers(2)))
 	for _, v := range w.Fleet.Host("h1").Specs() {
 		if n := v.Networks; len(n) != 2 || n[1].Network != "storage" || !strings.HasPrefix(n[1].IPAddress, "100.65.0.") || n[1].Gateway != "" {
 			t.Errorf("node %s: got networks %+v, want a second one in storage without a gateway", v.Name, n)
 		}
 	}
-	_, err = s.Clusters.ResizeCluster(ctx, id, workers(3))
+	_, err = s.Clusters.ResizeCluster(ctx, id, controltest.Workers(3))
 	controltest.Refused(t, err, model.CodeInsufficientCapacity)
 	w.Audit()
 	w.Done(s.Clusters.DeleteCluster(ctx, id))
@@ -113,7 +113,7 @@ func TestRestartedNodeIsNotReplaced(t *testing.T) {
 	w, first := machinesWorld(t, nil)
 	id := w.Done(first.Clusters.CreateCluster(t.Context(), w.Project, controltest.ClusterSpec("demo", 1)))
 	w.Stop()
-	master, worker := listNodes(w, id)[0], listNodes(w, id)[1]
+	master, worker := controltest.ListNodes(w, id)[0], controltest.ListNodes(w, id)[1]
 	s, host := w.Step(), w.Fleet.Host("h1")
 	var unready string
 	fail := func() {
@@ -126,7 +126,7 @@ func TestRestartedNodeIsNotReplaced(t *testing.T) {
 		w.Clock.Advance(after)
 		s.Check(w.Hosts[0])
 		s.Nodes.Tracker.Heard(master.ID, w.Clock.Now().UnixMilli())
-		view, err := s.Clusters.View(getCluster(w, id))
+		view, err := s.Clusters.View(controltest.GetCluster(w, id))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -163,13 +163,13 @@ func TestSlowMachineHasTimeToBoot(t *testing.T) {
 	w.SetUp(first, controltest.Memory(100), "h1")
 	id := w.Done(first.Clusters.CreateCluster(t.Context(), w.Project, controltest.ClusterSpec("demo", 1)))
 	w.Stop()
-	master, worker, s := listNodes(w, id)[0], listNodes(w, id)[1], w.Step()
+	master, worker, s := controltest.ListNodes(w, id)[0], controltest.ListNodes(w, id)[1], w.Step()
 	s.Nodes.Tracker.Heard(worker.ID, w.Clock.Now().UnixMilli())
 	unready := worker.Name + " " + w.Clock.Now().Format(time.RFC3339)
 	for replaced, after := range []time.Duration{19 * time.Minute, 2 * time.Minute} {
 		w.Clock.Advance(after)
 		s.Nodes.Tracker.Heard(master.ID, w.Clock.Now().UnixMilli())
-		view, err := s.Clusters.View(getCluster(w, id))
+		view, err := s.Clusters.View(controltest.GetCluster(w, id))
 		if err != nil {
 			t.Fatal(err)
 		}

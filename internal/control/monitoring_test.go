@@ -28,7 +28,7 @@ func TestMonitoringConnectsOneProject(t *testing.T) {
 		return w.Done(w.s.Clusters.CreateCluster(ctx, project, spec))
 	}
 	input := func(addOn, id string) kind.AddOnInput {
-		in, err := w.s.Clusters.AddOnInputs[addOn](getCluster(w.World, id))
+		in, err := w.s.Clusters.AddOnInputs[addOn](controltest.GetCluster(w.World, id))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestMonitoringConnectsOneProject(t *testing.T) {
 	enableStore := model.AddOnChange{Enable: []string{monitoring.StoreAddOn}}
 	w.Done(w.s.AddOns.ChangeAddOns(ctx, hub, enableStore))
 	controltest.Await(w.World, store.Clusters, "the store to be available", func() bool {
-		return getCluster(w.World, hub).AddOn(monitoring.StoreAddOn).Health.Status == "True"
+		return controltest.GetCluster(w.World, hub).AddOn(monitoring.StoreAddOn).Health.Status == "True"
 	})
 
 	w.Done(w.s.AddOns.ChangeAddOns(ctx, edge, enableStore))

@@ -65,7 +65,7 @@ func TestBadNames(t *testing.T) {
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(10), "h1")
 	createSilverTicket(w, s, 4)
-	before, tasks := w.Dump(), countTasks(w)
+	before, tasks := w.Dump(), controltest.CountTasks(w)
 	for noun, create := range creators(w, s) {
 		for _, name := range []string{"", "-a", "a b", "a/b", "../a", "ä", "a\n", strings.Repeat("a", model.NameLimit+1)} {
 			_, err := create(name)
@@ -75,7 +75,7 @@ func TestBadNames(t *testing.T) {
 		}
 	}
 	controltest.Same(t, before, w.Dump())
-	if n := countTasks(w); n != tasks {
+	if n := controltest.CountTasks(w); n != tasks {
 		t.Errorf("got %d new tasks, want 0", n-tasks)
 	}
 	for _, create := range creators(w, s) { // the same requests succeed with a valid name
@@ -136,7 +136,7 @@ func TestUnknownIDs(t *testing.T) {
 	project := func(ticket string) model.ProjectCreateSpec {
 		return model.ProjectCreateSpec{Name: "demo", ResourceTicket: model.ResourceTicketReservation{Name: ticket, Limits: controltest.Memory(1)}}
 	}
-	before, tasks := w.Dump(), countTasks(w)
+	before, tasks := w.Dump(), controltest.CountTasks(w)
 	for name, c := range map[string]struct {
 		do   func() (*model.Task, error)
 		code model.Code
@@ -157,7 +157,7 @@ func TestUnknownIDs(t *testing.T) {
 				t.Errorf("got %v with data %v, want the ID in both", e, e.Data)
 			}
 			controltest.Same(t, before, w.Dump())
-			if n := countTasks(w); n != tasks {
+			if n := controltest.CountTasks(w); n != tasks {
 				t.Errorf("got %d new tasks, want 0", n-tasks)
 			}
 		})

@@ -15,7 +15,7 @@ import (
 func awaitReason(w *controltest.World, clusterID, condition, status, reason string) {
 	w.T.Helper()
 	controltest.Await(w, store.Clusters, fmt.Sprintf("%s to be %q with the reason %q", condition, status, reason), func() bool {
-		c := model.ConditionOf(getCluster(w, clusterID).Conditions, condition)
+		c := model.ConditionOf(controltest.GetCluster(w, clusterID).Conditions, condition)
 		return c.Status == status && c.Reason == reason
 	})
 }
@@ -37,10 +37,10 @@ func TestPauseKeepsBackups(t *testing.T) {
 	}
 
 	// The automatic restore waits, and says so.
-	lost := loseNode(w.World, w.s, id, "demo-master-0")
+	lost := controltest.LoseNode(w.World, w.s, id, "demo-master-0")
 	awaitReason(w.World, id, model.ConditionBackedUp, "False", string(model.CodeSystemPaused))
 	w.Done(w.s.Deployment.ResumeSystem(ctx))
-	awaitHealthy(w.World, id, 2, lost)
+	controltest.AwaitHealthy(w.World, id, 2, lost)
 	w.checkRestored(slices.Max(w.completed()))
 }
 
@@ -51,7 +51,7 @@ func TestOverdueBackup(t *testing.T) {
 	w.skipUpload.Store(true)
 	w.skip(time.Hour + 5*time.Minute)
 	awaitReason(w.World, id, model.ConditionBackedUp, "False", "Overdue")
-	controltest.Await(w.World, store.Clusters, "a backup to start at once", func() bool { return getCluster(w.World, id).Backup != nil })
+	controltest.Await(w.World, store.Clusters, "a backup to start at once", func() bool { return controltest.GetCluster(w.World, id).Backup != nil })
 
 	w.skipUpload.Store(false)
 	w.Done(w.backUp(id))
@@ -69,6 +69,7 @@ func TestPauseShowsInAutoscaling(t *testing.T) {
 	awaitReason(w.World, w.id, model.ConditionAutoscaling, "False", string(model.CodeSystemPaused))
 	w.Done(w.s.Deployment.ResumeSystem(ctx))
 	controltest.Await(w.World, store.Clusters, "the pause to disappear", func() bool {
-		return model.ConditionOf(getCluster(w.World, w.id).Conditions, model.ConditionAutoscaling).Reason != string(model.CodeSystemPaused)
+		autoscaling := model.ConditionOf(controltest.GetCluster(w.World, w.id).Conditions, model.ConditionAutoscaling)
+		return autoscaling.Reason != string(model.CodeSystemPaused)
 	})
 }

@@ -19,16 +19,6 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// fetch returns a stored object, which must exist.
-func fetch[T any](w *controltest.World, from *store.Collection[T], id string) *T {
-	w.T.Helper()
-	v, err := from.Get(w.Store, id)
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	return v
-}
-
 // inProject returns the objects that belong to a project.
 func inProject[T any](w *controltest.World, from *store.Collection[T], id string) []*T {
 	w.T.Helper()
@@ -63,7 +53,7 @@ func TestPools(t *testing.T) {
 	expect("db", 2)
 	const flags = "--node-labels=a=b,pleiad.local/pool=db,topology.kubernetes.io/zone=rack-2 --register-with-taints=a=b:NoSchedule,c:NoExecute"
 	for _, v := range poolNodes(w, "db") {
-		registers := slices.ContainsFunc(fetch(w, nodes.Plans, v.ID).Steps, func(s plan.Step) bool {
+		registers := slices.ContainsFunc(controltest.Fetch(w, nodes.Plans, v.ID).Steps, func(s plan.Step) bool {
 			return slices.ContainsFunc(s.Files, func(f plan.File) bool { return strings.Contains(string(f.Content), flags) })
 		})
 		if v.HostID != w.Hosts[1] || v.Flavor != "large" || !registers {
@@ -81,11 +71,12 @@ func TestPools(t *testing.T) {
 	refused(model.CodeInvalidEntity)(s.Pools.ResizePool(ctx, id, "db", model.PoolResizeOperation{Count: new(3), Autoscaling: &model.Autoscaling{Max: 2}}))
 	refused(model.CodePoolNotFound)(s.Pools.DeletePool(ctx, id, "x", false))
 	refused(model.CodeInvalidEntity)(s.Pools.DeletePool(ctx, id, "workers", false))
-	if _, err := s.Clusters.ResizeCluster(ctx, id, workers(1)); !errors.Is(err, model.ErrorOf(model.CodeInvalidEntity)) || !strings.Contains(err.Error(), "db has 2") {
+	if _, err := s.Clusters.ResizeCluster(ctx, id, controltest.Workers(1)); !errors.Is(err, model.ErrorOf(model.CodeInvalidEntity)) ||
+		!strings.Contains(err.Error(), "db has 2") {
 		t.Errorf("got %v, want a refusal that names the other pool", err)
 	}
 
-	w.Done(s.Clusters.ResizeCluster(ctx, id, workers(4)))
+	w.Done(s.Clusters.ResizeCluster(ctx, id, controltest.Workers(4)))
 	expect("workers", 2)
 	w.Done(s.Pools.ResizePool(ctx, id, "db", model.PoolResizeOperation{Autoscaling: &model.Autoscaling{Max: 1}}))
 	expect("db", 1)
@@ -96,7 +87,7 @@ func TestPools(t *testing.T) {
 	refused(model.CodeContainerNotEmpty)(s.Hosts.DeleteZone(ctx, empty))
 	w.Done(s.Pools.DeletePool(ctx, id, "db", false))
 	w.Done(s.Hosts.DeleteZone(ctx, empty))
-	if cl := fetch(w, store.Clusters, id); len(cl.Pools) != 1 || cl.WorkerCount != 2 {
+	if cl := controltest.Fetch(w, store.Clusters, id); len(cl.Pools) != 1 || cl.WorkerCount != 2 {
 		t.Errorf("got pools %v and %d workers, want one pool of 2", cl.Pools, cl.WorkerCount)
 	}
 }
@@ -129,7 +120,7 @@ func TestAutoscaling(t *testing.T) {
 	await := func(count int, reason string) {
 		t.Helper()
 		controltest.Await(w, store.Clusters, fmt.Sprintf("%d workers and the reason %q", count, reason), func() bool {
-			cl := fetch(w, store.Clusters, id)
+			cl := controltest.Fetch(w, store.Clusters, id)
 			return cl.TaskID == "" && cl.WorkerCount == count && model.ConditionOf(cl.Conditions, model.ConditionAutoscaling).Reason == reason
 		})
 		w.AuditHosts()

@@ -14,18 +14,18 @@ import (
 
 // loseMasters removes the first masters of a cluster from their host, and returns their ids.
 func (w *backupWorld) loseMasters(clusterID string, count int) (lost []string) {
-	for _, v := range listNodes(w.World, clusterID)[:count] {
+	for _, v := range controltest.ListNodes(w.World, clusterID)[:count] {
 		w.Fleet.Host(v.Host).Remove(v.ID)
 		<-w.Nodes.Ended(v.ID)
 		lost = append(lost, v.ID)
 	}
-	triggerHostCheck(w.World, w.s, w.Hosts[0])
+	controltest.TriggerHostCheck(w.World, w.s, w.Hosts[0])
 	controltest.Await(w.World, store.VMs, "the VMs to be missing", func() bool {
 		return !slices.ContainsFunc(lost, func(id string) bool {
-			return model.ConditionOf(fetch(w.World, store.VMs, id).Conditions, vms.ConditionPresent).Status != "False"
+			return model.ConditionOf(controltest.Fetch(w.World, store.VMs, id).Conditions, vms.ConditionPresent).Status != "False"
 		})
 	})
-	advanceWithHeartbeats(w.World, w.s, clusterID, 2*time.Minute, lost...)
+	controltest.AdvanceWithHeartbeats(w.World, w.s, clusterID, 2*time.Minute, lost...)
 	return lost
 }
 
@@ -33,7 +33,7 @@ func TestClusterIsRecovered(t *testing.T) {
 	for count, source := range map[int]string{2: "node demo-master-2", 3: "no master node has survived"} {
 		t.Run(source, func(t *testing.T) {
 			w, ctx := newBackupWorld(t, 64), t.Context()
-			id := w.create(withMasters("demo", 3, 1))
+			id := w.create(controltest.WithMasters("demo", 3, 1))
 			w.Done(w.backUp(id))
 			newest := w.Done(w.backUp(id))
 			_, err := w.s.Backups.RecoverCluster(ctx, id, model.ClusterRecoverOperation{BackupID: newest})
@@ -47,11 +47,11 @@ func TestClusterIsRecovered(t *testing.T) {
 				t.Fatalf("got %+v, %v; want %s, and %d replaced nodes", plan, err, source, count)
 			}
 			w.Done(w.s.Backups.RecoverCluster(ctx, id, plan.Operation))
-			awaitHealthy(w.World, id, 4, lost...)
+			controltest.AwaitHealthy(w.World, id, 4, lost...)
 			if count == 3 {
 				w.checkRestored(newest)
 			}
-			if r := getCluster(w.World, id).Recovery; r != nil {
+			if r := controltest.GetCluster(w.World, id).Recovery; r != nil {
 				t.Errorf("got the recovery %+v after its task, want none", r)
 			}
 			w.Audit()

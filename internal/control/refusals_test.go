@@ -41,7 +41,7 @@ func TestClusterRefusals(t *testing.T) {
 		c.VMFlavor = "tiny"
 		return c
 	}()))
-	before, tasks := w.Dump(), countTasks(w)
+	before, tasks := w.Dump(), controltest.CountTasks(w)
 
 	count := func(n int) *int { return &n }
 	for name, c := range map[string]struct {
@@ -144,7 +144,7 @@ func TestClusterRefusals(t *testing.T) {
 				}
 			}
 			controltest.Same(t, before, w.Dump())
-			if n := countTasks(w); n != tasks {
+			if n := controltest.CountTasks(w); n != tasks {
 				t.Errorf("got %d new tasks, want 0", n-tasks)
 			}
 		})
@@ -162,15 +162,6 @@ func TestClusterRefusals(t *testing.T) {
 		_, err = s.Clusters.DisableClusterType(ctx, model.ClusterConfigurationSpec{Type: "kubernetes"})
 		controltest.Refused(t, err, model.CodeClusterTypeNotConfigured)
 	})
-}
-
-func countTasks(w *controltest.World) int {
-	w.T.Helper()
-	n, err := store.Tasks.Count(w.Store, store.Query{})
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	return n
 }
 
 // A host's kernel limits cap its node count, even if it has free memory.
@@ -234,7 +225,7 @@ func TestDeletionRefusals(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, tasks := w.Dump(), countTasks(w)
+	before, tasks := w.Dump(), controltest.CountTasks(w)
 
 	type deletion func(context.Context, string) (*model.Task, error)
 	for name, c := range map[string]struct {
@@ -272,7 +263,7 @@ func TestDeletionRefusals(t *testing.T) {
 				t.Errorf("got %q, want the object's name instead of its id", e.Message)
 			}
 			controltest.Same(t, before, w.Dump())
-			if n := countTasks(w); n != tasks {
+			if n := controltest.CountTasks(w); n != tasks {
 				t.Errorf("got %d new tasks, want 0", n-tasks)
 			}
 		})
@@ -364,7 +355,7 @@ func TestRefusalListsAllUnmetRequirements(t *testing.T) {
 	spec = controltest.ClusterSpec("demo", 1)
 	spec.SubnetID = small
 	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, spec))
-	_, err = s.Clusters.ResizeCluster(ctx, id, workers(100))
+	_, err = s.Clusters.ResizeCluster(ctx, id, controltest.Workers(100))
 	if e := controltest.Refused(t, err, model.CodeQuotaError); e.Data["lacks"] != "QuotaError,NotEnoughMemoryResource,InsufficientCapacity" {
 		t.Errorf("got %q with data %v, want quota, memory and address shortages", e.Message, e.Data)
 	}
@@ -385,7 +376,7 @@ func TestStrictAntiAffinity(t *testing.T) {
 	*spec.WorkerCount = 2
 	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, spec))
 	hosts := map[string]int{}
-	for _, v := range listNodes(w, id) {
+	for _, v := range controltest.ListNodes(w, id) {
 		if v.Role == "worker" {
 			hosts[v.Host]++
 		}
@@ -393,6 +384,6 @@ func TestStrictAntiAffinity(t *testing.T) {
 	if len(hosts) != 2 {
 		t.Errorf("got workers by host %v, want 2 hosts", hosts)
 	}
-	_, err = s.Clusters.ResizeCluster(ctx, id, workers(3))
+	_, err = s.Clusters.ResizeCluster(ctx, id, controltest.Workers(3))
 	controltest.Refused(t, err, model.CodeUnfulfillableAffinities)
 }

@@ -128,7 +128,7 @@ func TestReplicasJoinAndLeave(t *testing.T) {
 // A heartbeat sent to one replica reaches the others, even if their clocks differ.
 func TestReplicasShareHeartbeats(t *testing.T) {
 	t.Parallel()
-	w, _, boot := startSilentNode(t)
+	w, _, boot := controltest.StartSilentNode(t)
 	config := w.Config("b")
 	config.Clock = func() time.Time { return w.Clock.Now().Add(-time.Hour) }
 	b := controltest.Run(control.New(config))

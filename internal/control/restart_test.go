@@ -34,16 +34,16 @@ var clusterLifecycle = []operation{
 		return s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2))
 	}, []string{"CreateVM", "StartVM"}},
 	{"resize out", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
-		return s.Clusters.ResizeCluster(context.Background(), id, workers(4))
+		return s.Clusters.ResizeCluster(context.Background(), id, controltest.Workers(4))
 	}, []string{"CreateVM", "StartVM"}},
 	{"resize in", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
-		return s.Clusters.ResizeCluster(context.Background(), id, resizeWithout(2, "demo-worker-0"))
+		return s.Clusters.ResizeCluster(context.Background(), id, controltest.ResizeWithout(2, "demo-worker-0"))
 	}, []string{"StopVM", "DeleteVM"}},
 	{"control plane out", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
-		return s.Clusters.ResizeCluster(context.Background(), id, controlPlane(3))
+		return s.Clusters.ResizeCluster(context.Background(), id, controltest.ControlPlane(3))
 	}, []string{"CreateVM", "StartVM"}},
 	{"control plane in", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
-		return s.Clusters.ResizeCluster(context.Background(), id, controlPlane(1))
+		return s.Clusters.ResizeCluster(context.Background(), id, controltest.ControlPlane(1))
 	}, []string{"StopVM", "DeleteVM"}},
 	{"delete", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
 		return s.Clusters.DeleteCluster(context.Background(), id)
@@ -65,13 +65,13 @@ var poolLifecycle = []operation{
 // etcdLifecycle covers a cluster with dedicated etcd nodes.
 var etcdLifecycle = []operation{
 	{"create", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
-		return s.Clusters.CreateCluster(context.Background(), w.Project, withEtcd("demo", 1))
+		return s.Clusters.CreateCluster(context.Background(), w.Project, controltest.WithEtcd("demo", 1))
 	}, []string{"CreateVM", "StartVM"}},
 	{"etcd out", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
-		return s.Clusters.ResizeCluster(context.Background(), id, etcdNodes(3))
+		return s.Clusters.ResizeCluster(context.Background(), id, controltest.EtcdNodes(3))
 	}, []string{"CreateVM", "StartVM"}},
 	{"etcd in", func(_ *controltest.World, s *controltest.Server, id string) (*model.Task, error) {
-		return s.Clusters.ResizeCluster(context.Background(), id, etcdNodes(1))
+		return s.Clusters.ResizeCluster(context.Background(), id, controltest.EtcdNodes(1))
 	}, []string{"StopVM", "DeleteVM"}},
 	clusterLifecycle[len(clusterLifecycle)-1],
 }
@@ -88,12 +88,12 @@ var upgradeLifecycle = []operation{
 // vmLifecycle covers a standalone VM and a disk that moves to its host.
 var vmLifecycle = []operation{
 	{"create disk", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
-		spec := diskSpec("data", 5)
+		spec := controltest.DiskSpec("data", 5)
 		spec.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
 		return s.Disks.CreateDisk(context.Background(), w.Project, spec)
 	}, []string{"CreateDisk"}},
 	{"create VM", func(w *controltest.World, s *controltest.Server, _ string) (*model.Task, error) {
-		spec := vmSpec(w, "box")
+		spec := controltest.VMSpec(w, "box")
 		spec.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h2"}}
 		return s.VMs.CreateVM(context.Background(), w.Project, spec)
 	}, []string{"CreateVM"}},
@@ -115,7 +115,7 @@ var vmLifecycle = []operation{
 		return s.ImageOfVM(ctx, id, model.ImageCreateSpec{Name: "golden", ReplicationType: "EAGER"})
 	}, "ExportVM"),
 	{"create VM from image", func(w *controltest.World, s *controltest.Server, image string) (*model.Task, error) {
-		spec := vmSpec(w, "copy")
+		spec := controltest.VMSpec(w, "copy")
 		spec.SourceImageID = image
 		return s.VMs.CreateVM(context.Background(), w.Project, spec)
 	}, []string{"CreateVM"}},
@@ -152,7 +152,7 @@ func setUpLifecycle(w *controltest.World) *controltest.Server {
 	w.T.Helper()
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(10), "h1", "h2")
-	w.Done(s.Tenancy.CreateFlavor(context.Background(), persistentFlavor))
+	w.Done(s.Tenancy.CreateFlavor(context.Background(), controltest.PersistentFlavor))
 	w.Done(s.Tenancy.CreateFlavor(context.Background(), controltest.VMFlavor("large", 2)))
 	w.Newer = w.NewImage(s, "newer", controltest.NewerVersion)
 	return s
@@ -175,7 +175,7 @@ func runLifecycle(w *controltest.World, t *testing.T, s *controltest.Server, ops
 		})
 		id = w.Done(task, nil)
 		w.AuditHosts()
-		checkOutcome(t, want[i], describeOutcome(w))
+		controltest.CheckOutcome(t, want[i], controltest.DescribeOutcome(w))
 		if t.Failed() {
 			t.Fatalf("checks failed after operation %q", op.name)
 		}
@@ -195,7 +195,7 @@ func runWithoutFaults(t *testing.T, ops []operation) (outcomes []map[string]stri
 	for _, op := range ops {
 		id = w.Done(op.start(w, s, id))
 		w.AuditHosts()
-		outcomes = append(outcomes, describeOutcome(w))
+		outcomes = append(outcomes, controltest.DescribeOutcome(w))
 	}
 	return outcomes
 }
@@ -297,14 +297,6 @@ func (f *fault) inject(t *testing.T, op operation, begin func() *model.Task) (ta
 	return task, true
 }
 
-// matchOnce returns a predicate that matches only the first such call after arm is called.
-func matchOnce(op string, moment sim.Moment) (arm func(), matches func(sim.Call, sim.Moment) bool) {
-	var armed atomic.Bool
-	return func() { armed.Store(true) }, func(call sim.Call, m sim.Moment) bool {
-		return call.Op == op && m == moment && armed.CompareAndSwap(true, false)
-	}
-}
-
 // The controller is killed during each hypervisor call, both before and after the call takes effect.
 func TestKilledInsideEachCall(t *testing.T) {
 	controltest.Slow(t)
@@ -374,7 +366,7 @@ func TestHostPreparationFailsOnce(t *testing.T) {
 					img.Hosts, img.ReplicationType = nil, "ON_DEMAND"
 					return store.Images.Put(tx, img)
 				})
-				arm, matches := matchOnce(op, sim.Moment(m))
+				arm, matches := controltest.MatchOnce(op, sim.Moment(m))
 				arm()
 				var failed atomic.Bool
 				w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {

@@ -103,15 +103,15 @@ func TestRestoreDrill(t *testing.T) {
 			s = w.Start()
 			id := w.Done(task, nil)
 			w.AuditHosts()
-			checkOutcome(t, created, describeOutcome(w))
-			if left := listOrphans(w); len(left) != 0 {
+			controltest.CheckOutcome(t, created, controltest.DescribeOutcome(w))
+			if left := controltest.ListOrphans(w); len(left) != 0 {
 				t.Errorf("got orphans %+v, want none", left)
 			}
 			_, err = s.Tenancy.CreateTenant(context.Background(), model.TenantCreateSpec{Name: "acme"})
 			controltest.Refused(t, err, model.CodeNameTaken)
 			w.Done(s.Clusters.DeleteCluster(context.Background(), id))
 			w.AuditHosts()
-			checkOutcome(t, deleted, describeOutcome(w))
+			controltest.CheckOutcome(t, deleted, controltest.DescribeOutcome(w))
 			if again := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1))); again == id {
 				t.Error("the new cluster reuses the deleted cluster's ID")
 			}
@@ -137,7 +137,7 @@ func TestRestoreOfOldBackup(t *testing.T) {
 	stepper := w.Step()
 	h := w.Hosts[0]
 	stepper.Check(h)
-	held := listOrphans(w)
+	held := controltest.ListOrphans(w)
 	if len(held) != 2 {
 		t.Fatalf("got %d orphans, want the 2 nodes of today's cluster", len(held))
 	}
@@ -206,7 +206,7 @@ func TestRestoreOfOldBackup(t *testing.T) {
 	_, err = stepper.Orphans.RemoveOrphan(context.Background(), "nobody")
 	controltest.Refused(t, err, model.CodeOrphanNotFound)
 	stepper.Check(h)
-	if left := listOrphans(w); len(left) != 1 || left[0].ID != held[1].ID {
+	if left := controltest.ListOrphans(w); len(left) != 1 || left[0].ID != held[1].ID {
 		t.Errorf("got orphans %+v, want only %s", left, held[1].ID)
 	}
 	w.Audit()

@@ -44,7 +44,7 @@ func newTestedWorld(t *testing.T) *testedWorld {
 	w.Done(w.upload("CACHE", "v1.0.0", cache+"backups: {format: rdb, changeLog: true, incremental: true}",
 		"ready:", "backup: save, unpack: read, restore: load, testRestore: try $PLEIAD_MARK, ready:"))
 	w.cluster = w.create(model.ClusterCreateSpec{Name: "db", Type: "CACHE"})
-	w.node = listNodes(w.World, w.cluster)[0].ID
+	w.node = controltest.ListNodes(w.World, w.cluster)[0].ID
 	w.first = w.Done(w.backUp(w.cluster))
 	return w
 }
@@ -77,7 +77,7 @@ func (w *testedWorld) awaitResult(status, text string) model.Condition {
 	w.T.Helper()
 	var c model.Condition
 	controltest.Await(w.World, store.Clusters, "RestoreTested to be "+status+": "+text, func() bool {
-		c = model.ConditionOf(getCluster(w.World, w.cluster).Conditions, model.ConditionRestoreTested)
+		c = model.ConditionOf(controltest.GetCluster(w.World, w.cluster).Conditions, model.ConditionRestoreTested)
 		return c.Status == status && strings.Contains(c.Message, text)
 	})
 	return c
@@ -98,7 +98,7 @@ func TestRestoresAreTestedOnASchedule(t *testing.T) {
 	w.tested <- nil
 	w.awaitResult("True", "was restored in")
 
-	passed := getCluster(w.World, w.cluster).RestoreTests
+	passed := controltest.GetCluster(w.World, w.cluster).RestoreTests
 	if passed.PassedTime == 0 || passed.PassedSeconds == 0 || passed.PassedBackup == "" {
 		t.Errorf("got %+v, want the time, the duration and the backup", passed)
 	}
@@ -109,7 +109,7 @@ func TestRestoresAreTestedOnASchedule(t *testing.T) {
 		w.tested <- errors.New("the file is damaged")
 	}
 	w.awaitResult("False", "cannot be restored: the file is damaged")
-	if got := getCluster(w.World, w.cluster).RestoreTests.PassedTime; got != passed.PassedTime || base.BaseID == "" {
+	if got := controltest.GetCluster(w.World, w.cluster).RestoreTests.PassedTime; got != passed.PassedTime || base.BaseID == "" {
 		t.Errorf("got the last pass at %d, want %d", got, passed.PassedTime)
 	}
 
@@ -143,7 +143,7 @@ func TestRestoreTestWithoutRoomIsANote(t *testing.T) {
 
 func TestOnlyTheTestingNodeReadsTheBackup(t *testing.T) {
 	w, ctx := newTestedWorld(t), t.Context()
-	other := listNodes(w.World, w.create(model.ClusterCreateSpec{Name: "other", Type: "CACHE"}))[0].ID
+	other := controltest.ListNodes(w.World, w.create(model.ClusterCreateSpec{Name: "other", Type: "CACHE"}))[0].ID
 	increment := w.increment()
 	w.check(w.put("one", "first"))
 	w.refused(w.s.Backups.DownloadBackup(ctx, w.node, increment.ID, io.Discard), model.CodeAccessForbidden)

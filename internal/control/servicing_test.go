@@ -18,7 +18,7 @@ import (
 // newObservedWorld waits until the plans have observations, which nodes report only after observeAll.
 func newObservedWorld(t *testing.T, servers int) *updateWorld {
 	w := newUpdateWorld(t, servers)
-	for _, v := range listNodes(w.World, w.id) {
+	for _, v := range controltest.ListNodes(w.World, w.id) {
 		controltest.Await(w.World, nodes.Plans, "observations in the plan", func() bool {
 			p, err := nodes.Plans.Get(w.Store, v.ID)
 			return err == nil && len(p.Observe) > 0
@@ -47,7 +47,7 @@ func (w *updateWorld) awaitProgress(task *model.Task, want string) {
 // observeAll makes the nodes report a result for each observation in their plans.
 func (w *updateWorld) observeAll() {
 	var all []plan.Observed
-	for _, v := range listNodes(w.World, w.id) {
+	for _, v := range controltest.ListNodes(w.World, w.id) {
 		p, err := nodes.Plans.Get(w.Store, v.ID)
 		if err != nil {
 			w.T.Fatal(err)
@@ -91,7 +91,7 @@ func TestRestartWaitsUntilTheNodeWorks(t *testing.T) {
 
 	w.observeAll()
 	w.Done(task, nil)
-	if cl := getCluster(w.World, w.id); cl.Restart != nil || cl.State != model.ClusterReady {
+	if cl := controltest.GetCluster(w.World, w.id); cl.Restart != nil || cl.State != model.ClusterReady {
 		t.Errorf("got the state %s and the restart %+v, want a ready cluster", cl.State, cl.Restart)
 	}
 }
@@ -116,7 +116,7 @@ func TestRestartThatDoesNotEnd(t *testing.T) {
 
 func TestQuorumIsKeptFromRestartAndReplacement(t *testing.T) {
 	w := newUpdateWorld(t, 3)
-	broken := listNodes(w.World, w.id)[2]
+	broken := controltest.ListNodes(w.World, w.id)[2]
 	w.Update(func(tx *store.Tx) error {
 		v, err := store.VMs.Get(tx, broken.ID)
 		if err != nil {
@@ -125,7 +125,7 @@ func TestQuorumIsKeptFromRestartAndReplacement(t *testing.T) {
 		v.State = model.VMStopped
 		return store.VMs.Put(tx, v)
 	})
-	healthy := listNodes(w.World, w.id)[0].Name
+	healthy := controltest.ListNodes(w.World, w.id)[0].Name
 	_, err := w.restart(healthy, false)
 	checkRefusal(t, err, "would lose its quorum while "+healthy+" restarts, because "+broken.Name+" does not work")
 	_, err = w.replace(healthy)
@@ -137,7 +137,7 @@ func TestQuorumIsKeptFromRestartAndReplacement(t *testing.T) {
 
 func TestOldAgentIsNotCalled(t *testing.T) {
 	w := newUpdateWorld(t, 1)
-	node := listNodes(w.World, w.id)[0]
+	node := controltest.ListNodes(w.World, w.id)[0]
 	w.Fleet.Close() // the node would report its own revision again
 	w.Update(func(tx *store.Tx) error {
 		return nodes.Reports.Put(tx, &plan.Report{NodeID: node.ID, Facts: plan.Facts{Revision: model.CallRevision - 1}})
@@ -147,7 +147,7 @@ func TestOldAgentIsNotCalled(t *testing.T) {
 
 func TestReplaceKeepsTheDataDisk(t *testing.T) {
 	w := newUpdateWorld(t, 3)
-	disks, quota := w.diskIDs(), getCluster(w.World, w.id).Reserved
+	disks, quota := w.diskIDs(), controltest.GetCluster(w.World, w.id).Reserved
 	w.Done(w.replace("db-server-1"))
 	all, err := w.s.Servicing.Nodes(w.id)
 	var names []string
@@ -157,7 +157,8 @@ func TestReplaceKeepsTheDataDisk(t *testing.T) {
 	if want := []string{"db-server-0", "db-server-2", "db-server-3"}; err != nil || !slices.Equal(names, want) {
 		t.Errorf("got the nodes %v, %v; want %v", names, err, want)
 	}
-	if cl := getCluster(w.World, w.id); cl.State != model.ClusterReady || !slices.Equal(cl.Reserved, quota) || !slices.Equal(w.diskIDs(), disks) {
+	if cl := controltest.GetCluster(w.World, w.id); cl.State != model.ClusterReady ||
+		!slices.Equal(cl.Reserved, quota) || !slices.Equal(w.diskIDs(), disks) {
 		t.Errorf("got %s with the quota %v and the disks %v, want READY with %v and %v", cl.State, cl.Reserved, w.diskIDs(), quota, disks)
 	}
 }

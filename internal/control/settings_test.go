@@ -164,9 +164,9 @@ func TestSubnetChanges(t *testing.T) {
 // A port group in use cannot be removed from its subnet, or its addresses could be leased twice.
 func TestPortGroupInUse(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	ctx := t.Context()
-	id := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "box")))
+	id := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "box")))
 	_, err := s.Subnets.SetPortGroups(ctx, w.Subnet, []string{"other"})
 	controltest.Refused(t, err, model.CodeInvalidNetworkState)
 	w.Done(s.Subnets.SetPortGroups(ctx, w.Subnet, []string{"vmnet", "other"}))

@@ -296,7 +296,7 @@ func (s *storm) removeNode() {
 		return
 	}
 	c := clusters[s.rand(len(clusters))]
-	vms := listNodes(s.World, c.ID)
+	vms := controltest.ListNodes(s.World, c.ID)
 	v := vms[s.rand(len(vms))]
 	lone := (v.Pool == "" && c.ControlPlane.Count == 1 && c.Service.Count == 0) || (v.Pool == model.ServiceGroup && c.Service.Count == 1)
 	if c.State == model.ClusterReady && !lone && v.State == model.VMStarted && s.Fleet.Host(v.Host).Remove(v.ID) {
@@ -320,16 +320,16 @@ func (s *storm) sendHeartbeats(ctx context.Context) {
 	}
 	for _, id := range s.Hosts {
 		if h, err := store.Hosts.Get(s.Store, id); err == nil && h.State == model.HostReady {
-			triggerHostCheck(s.World, s.Server, id)
+			controltest.TriggerHostCheck(s.World, s.Server, id)
 		}
 	}
 	for _, c := range s.clusters() {
-		for _, v := range listNodes(s.World, c.ID) {
+		for _, v := range controltest.ListNodes(s.World, c.ID) {
 			if s.power(ctx, v) == hypervisor.Running {
 				_ = s.Server.Nodes.Heartbeat(ctx, v.ID) // the VM may just have been deleted
 			}
 		}
-		touchCluster(s.World, c.ID)
+		controltest.TouchCluster(s.World, c.ID)
 	}
 }
 
@@ -397,7 +397,7 @@ func (s *storm) request(ctx context.Context, own string) error {
 		}
 		switch {
 		case id == "":
-			spec := withMasters(name, masters, size)
+			spec := controltest.WithMasters(name, masters, size)
 			if what < 3 {
 				spec.EtcdCount = etcd
 			}
@@ -407,11 +407,11 @@ func (s *storm) request(ctx context.Context, own string) error {
 		case what < 2:
 			return c.Clusters.DeleteCluster(ctx, id)
 		default:
-			op := workers(size)
+			op := controltest.Workers(size)
 			if what < 4 {
-				op = controlPlane(masters)
+				op = controltest.ControlPlane(masters)
 			} else if what < 5 && has > 0 {
-				op = etcdNodes(etcd)
+				op = controltest.EtcdNodes(etcd)
 			}
 			op.Force = force
 			task, err := c.Clusters.ResizeCluster(ctx, id, op)

@@ -71,7 +71,7 @@ func (w spareWorld) refill(pool string, count int) []string {
 func (w spareWorld) awaitProblem(pool string, code model.Code) {
 	w.T.Helper()
 	controltest.Await(w.World, store.WarmPools, "the pool to report "+string(code), func() bool {
-		return model.ConditionOf(fetch(w.World, store.WarmPools, pool).Conditions, model.ConditionFilled).Reason == string(code)
+		return model.ConditionOf(controltest.Fetch(w.World, store.WarmPools, pool).Conditions, model.ConditionFilled).Reason == string(code)
 	})
 }
 
@@ -83,12 +83,14 @@ func (w spareWorld) create(spec model.ClusterCreateSpec) string {
 // checkTaken checks how many of a cluster's nodes have been among the spares.
 func (w spareWorld) checkTaken(cluster string, spares []string, want int) {
 	w.T.Helper()
-	taken := slices.DeleteFunc(slices.Clone(listNodes(w.World, cluster)), func(v *model.VM) bool { return !slices.Contains(spares, v.ID) })
+	taken := slices.DeleteFunc(slices.Clone(controltest.ListNodes(w.World, cluster)), func(v *model.VM) bool {
+		return !slices.Contains(spares, v.ID)
+	})
 	if len(taken) != want {
-		w.T.Fatalf("cluster %s has %d of the spare nodes, want %d", getCluster(w.World, cluster).Name, len(taken), want)
+		w.T.Fatalf("cluster %s has %d of the spare nodes, want %d", controltest.GetCluster(w.World, cluster).Name, len(taken), want)
 	}
 	for _, v := range taken {
-		if got := fetch(w.World, nodes.Plans, v.ID).Hostname; got != v.Name || v.Spare || v.ProjectID != w.Project {
+		if got := controltest.Fetch(w.World, nodes.Plans, v.ID).Hostname; got != v.Name || v.Spare || v.ProjectID != w.Project {
 			w.T.Errorf("got %+v with the host name %q, want an ordinary node of the project", v, got)
 		}
 	}
@@ -96,10 +98,10 @@ func (w spareWorld) checkTaken(cluster string, spares []string, want int) {
 
 func TestSparesServeCreationResizeAndRepair(t *testing.T) {
 	w, ctx := newSpareWorld(t, 64), t.Context()
-	before := fetch(w.World, store.Projects, w.Project).ResourceTicket.Usage
+	before := controltest.Fetch(w.World, store.Projects, w.Project).ResourceTicket.Usage
 	_, masters := w.keep(spareSpec("master", 1))
 	pool, spares := w.keep(spareSpec("worker", 2))
-	if got := fetch(w.World, store.Projects, w.Project).ResourceTicket.Usage; !slices.Equal(got, before) {
+	if got := controltest.Fetch(w.World, store.Projects, w.Project).ResourceTicket.Usage; !slices.Equal(got, before) {
 		t.Errorf("got the usage %v with spare nodes, want %v", got, before)
 	}
 
@@ -112,15 +114,15 @@ func TestSparesServeCreationResizeAndRepair(t *testing.T) {
 	}
 
 	spares = w.refill(pool, 2)
-	w.Done(w.s.Clusters.ResizeCluster(ctx, id, workers(4)))
+	w.Done(w.s.Clusters.ResizeCluster(ctx, id, controltest.Workers(4)))
 	w.checkTaken(id, spares, 1)
 
 	for _, v := range inProject(w.World, store.VMs, pool) {
 		w.s.Nodes.Tracker.Heard(v.ID, w.Clock.Now().Add(time.Minute).UnixMilli())
 	}
-	awaitHealthy(w.World, id, 5, loseNode(w.World, w.s, id, "demo-worker-0"))
+	controltest.AwaitHealthy(w.World, id, 5, controltest.LoseNode(w.World, w.s, id, "demo-worker-0"))
 	w.checkTaken(id, spares, 2)
-	if got := fetch(w.World, store.WarmPools, pool).Claimed; got != 4 {
+	if got := controltest.Fetch(w.World, store.WarmPools, pool).Claimed; got != 4 {
 		t.Errorf("got %d claimed nodes, want 4", got)
 	}
 
@@ -200,11 +202,11 @@ func TestSparesGiveWay(t *testing.T) {
 		return nil
 	})
 	id := w.create(controltest.ClusterSpec("demo", 1)) // its control plane node is larger than a spare
-	w.Done(w.s.VMs.CreateVM(ctx, w.Project, vmSpec(w.World, "vm")))
+	w.Done(w.s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w.World, "vm")))
 	w.awaitSpares(pool, 0)
 	w.Clock.Advance(5 * time.Second)
 	w.awaitProblem(pool, model.CodeNotEnoughMemory)
-	_, err := w.s.VMs.CreateVM(ctx, w.Project, vmSpec(w.World, "too-much"))
+	_, err := w.s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w.World, "too-much"))
 	_ = controltest.Refused(t, err, model.CodeNotEnoughMemory)
 	w.AuditHosts()
 
@@ -222,7 +224,7 @@ func TestSparesLeaveAddresses(t *testing.T) {
 	pool := w.Done(w.s.WarmPools.CreateWarmPool(ctx, spec))
 	w.awaitProblem(pool, model.CodeInsufficientCapacity)
 	w.awaitSpares(pool, 3) // of 13 addresses
-	vm := vmSpec(w.World, "vm")
+	vm := controltest.VMSpec(w.World, "vm")
 	vm.Subnets = []string{spec.SubnetID}
 	w.Done(w.s.VMs.CreateVM(ctx, w.Project, vm))
 	w.Done(w.s.WarmPools.ResizeWarmPool(ctx, pool, model.WarmPoolResizeOperation{Size: 4}))
@@ -243,7 +245,7 @@ func TestSpareClaimsRace(t *testing.T) {
 	w.Done(w.s.WarmPools.DeleteWarmPool(ctx, pool))
 	wg.Wait()
 	for i := range tasks {
-		awaitHealthy(w.World, w.Done(tasks[i], errs[i]), 3)
+		controltest.AwaitHealthy(w.World, w.Done(tasks[i], errs[i]), 3)
 	}
 	w.AuditHosts()
 }
@@ -283,7 +285,8 @@ func TestPoolReportsASpareThatFailsToBoot(t *testing.T) {
 	w.SetUp(w.s, controltest.Memory(30), "h1")
 	pool := w.Done(w.s.WarmPools.CreateWarmPool(t.Context(), spareSpec("worker", 1)))
 	controltest.Await(w.World, store.WarmPools, "the node's error", func() bool {
-		return strings.Contains(model.ConditionOf(fetch(w.World, store.WarmPools, pool).Conditions, model.ConditionFilled).Message, "out of order")
+		filled := model.ConditionOf(controltest.Fetch(w.World, store.WarmPools, pool).Conditions, model.ConditionFilled)
+		return strings.Contains(filled.Message, "out of order")
 	})
 }
 
@@ -299,7 +302,7 @@ func TestSpareInARestoredStoreIsHeld(t *testing.T) {
 	w.s = w.Start()
 	w.checkTaken(w.create(controltest.ClusterSpec("next", 1)), spares, 0)
 	w.awaitSpares(pool, 1, spares...)
-	if held := fetch(w.World, store.Orphans, spares[0]); !held.Held || !w.Fleet.Host("h1").Has(spares[0]) {
+	if held := controltest.Fetch(w.World, store.Orphans, spares[0]); !held.Held || !w.Fleet.Host("h1").Has(spares[0]) {
 		t.Errorf("got %+v, want a held orphan that is still on its host", held)
 	}
 }

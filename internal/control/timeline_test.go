@@ -13,7 +13,7 @@ func TestTimelineOutlastsThePlans(t *testing.T) {
 	w := controltest.New(t, func(*controltest.World) {})
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(8), "h1")
-	task := w.Finished(s.Clusters.CreateCluster(t.Context(), w.Project, withMasters("demo", 1, 1)))
+	task := w.Finished(s.Clusters.CreateCluster(t.Context(), w.Project, controltest.WithMasters("demo", 1, 1)))
 	line, err := s.TaskTimeline(t.Context(), task)
 	if err != nil {
 		t.Fatal(err)

@@ -92,11 +92,11 @@ func (w *updateWorld) update(spec updateSpec) (*model.Task, error) {
 // checkSettled checks that the cluster is ready, and holds exactly the quota of its nodes.
 func (w *updateWorld) checkSettled(flavor string, memoryGB float64) {
 	w.T.Helper()
-	cl := getCluster(w.World, w.id)
+	cl := controltest.GetCluster(w.World, w.id)
 	if cl.State != model.ClusterReady || cl.Update != nil {
 		w.T.Errorf("got the state %s and the update %+v, want a ready cluster", cl.State, cl.Update)
 	}
-	for _, v := range listNodes(w.World, w.id) {
+	for _, v := range controltest.ListNodes(w.World, w.id) {
 		if v.Flavor != flavor {
 			w.T.Errorf("%s: got the flavor %s, want %s", v.Name, v.Flavor, flavor)
 		}
@@ -108,8 +108,10 @@ func (w *updateWorld) checkSettled(flavor string, memoryGB float64) {
 }
 
 func (w *updateWorld) hasDisksOf(sizeGB int) bool {
-	return getCluster(w.World, w.id).DataDiskGB == sizeGB &&
-		!slices.ContainsFunc(listNodes(w.World, w.id), func(v *model.VM) bool { return v.AttachedDisks[1].CapacityGB != sizeGB })
+	return controltest.GetCluster(w.World, w.id).DataDiskGB == sizeGB &&
+		!slices.ContainsFunc(controltest.ListNodes(w.World, w.id), func(v *model.VM) bool {
+			return v.AttachedDisks[1].CapacityGB != sizeGB
+		})
 }
 
 func checkFailure(t *testing.T, task *model.Task, wants ...string) {
@@ -157,13 +159,13 @@ func TestKubernetesChangesItsSettingsAndPools(t *testing.T) {
 		return updateSpec{Pools: map[string]model.PoolUpdateSpec{"Workers": p}}
 	}
 	describe := func() string {
-		cl := getCluster(w.World, w.id)
+		cl := controltest.GetCluster(w.World, w.id)
 		return fmt.Sprint(cl.State, cl.Settings, cl.Pools[0].Labels, cl.Pools[0].Taints, cl.Pools[0].Settings)
 	}
 	w.Done(w.update(updateSpec{Settings: byName{"max-pods": " 200", "endpoint": "k8s.example.com"}}))
 	w.Done(w.update(inPool(model.PoolUpdateSpec{Labels: byName{"a": "1"}, Taints: []model.Taint{{Key: "b", Effect: "NoSchedule"}}, Settings: byName{"MaxPods": "50"}})))
 	const want = "READYmap[endpoint:k8s.example.com maxPods:200] map[a:1] [b:NoSchedule] map[maxPods:50]"
-	if got := getCluster(w.World, w.id).Endpoint; got != "https://k8s.example.com:6443" {
+	if got := controltest.GetCluster(w.World, w.id).Endpoint; got != "https://k8s.example.com:6443" {
 		t.Errorf("got the endpoint %s, want that of the setting", got)
 	}
 
@@ -223,7 +225,7 @@ func TestRefusedUpdateChangesNothing(t *testing.T) {
 	checkRefusal(t, err, "it has 2048 MB")
 	w.checkSettled("cluster-master-vm", 6)
 	w.checkShape(w.id, "server:3; cache:100 mode:fast pageSize:8")
-	if got := fetch(w.World, store.Disks, w.diskIDs()[0]).CapacityGB; got != 4 {
+	if got := controltest.Fetch(w.World, store.Disks, w.diskIDs()[0]).CapacityGB; got != 4 {
 		t.Errorf("got a disk of %d GB, want 4", got)
 	}
 }
@@ -258,7 +260,7 @@ func TestStuckUpdateCanBeCanceled(t *testing.T) {
 	<-w.stuck
 	w.Stop()
 	w.s = w.Start()
-	if got := getCluster(w.World, w.id).Reserved; !slices.Contains(got, controltest.Memory(6)[0]) {
+	if got := controltest.GetCluster(w.World, w.id).Reserved; !slices.Contains(got, controltest.Memory(6)[0]) {
 		t.Errorf("got the quota %v, want that of the larger flavor", got)
 	}
 	_, err = w.update(updateSpec{Settings: byName{"cache": "1"}})
@@ -277,7 +279,7 @@ func TestDisksGrowUpToTheirLimit(t *testing.T) {
 			open, err := store.Tasks.Count(w.Store, store.Query{Index: "open", Value: w.id})
 			return err == nil && open == 0 && w.hasDisksOf(size)
 		})
-		if got := listNodes(w.World, w.id)[0].Duty; size == 5 && got != "primary" {
+		if got := controltest.ListNodes(w.World, w.id)[0].Duty; size == 5 && got != "primary" {
 			t.Errorf("got the duty %q, want primary", got)
 		}
 		for range 3 { // in steps, so that the node never counts as silent
@@ -299,7 +301,7 @@ func TestHostRefusesToGrowADisk(t *testing.T) {
 	})
 	checkFailure(t, w.Finished(w.update(updateSpec{DataDiskGB: 8})), "still has 4 GB", "the volume is in use")
 	if !w.hasDisksOf(4) {
-		t.Errorf("got dataDiskGb %d, want 4", getCluster(w.World, w.id).DataDiskGB)
+		t.Errorf("got dataDiskGb %d, want 4", controltest.GetCluster(w.World, w.id).DataDiskGB)
 	}
 	w.Audit()
 }
@@ -339,7 +341,7 @@ func TestLoginsReachTheNodes(t *testing.T) {
 	if got, want := w.users.Load(), login.User+" reader "+login.Password; got != want || !strings.HasPrefix(login.User, "app_my_shop_") {
 		t.Errorf("got the users %q, want %q", got, want)
 	}
-	if shown := fmt.Sprint(getCluster(w.World, w.id), task); strings.Contains(shown, login.Password) {
+	if shown := fmt.Sprint(controltest.GetCluster(w.World, w.id), task); strings.Contains(shown, login.Password) {
 		t.Errorf("got the password in %s", shown)
 	}
 	for want, spec := range map[string]model.ClusterLoginSpec{

@@ -81,7 +81,7 @@ func (f *fleet) hold(name string) (release func()) {
 
 func (f *fleet) check(name string, change func(*model.ClusterUpgradeCheckSpec)) *model.Task {
 	f.T.Helper()
-	spec := model.ClusterUpgradeCheckSpec{ClusterChangeVersionOperation: toImage(f.newer)}
+	spec := model.ClusterUpgradeCheckSpec{ClusterChangeVersionOperation: controltest.ToImage(f.newer)}
 	if change != nil {
 		change(&spec)
 	}
@@ -93,7 +93,7 @@ func (f *fleet) wantUpgraded(want ...string) {
 	f.T.Helper()
 	var got []string
 	for name, id := range f.ids {
-		if getCluster(f.World, id).ImageID == f.newer {
+		if controltest.GetCluster(f.World, id).ImageID == f.newer {
 			got = append(got, name)
 		}
 	}
@@ -105,7 +105,7 @@ func (f *fleet) wantUpgraded(want ...string) {
 func (f *fleet) awaitUpgrade(name string) {
 	f.T.Helper()
 	controltest.Await(f.World, store.Clusters, "the upgrade of "+name, func() bool {
-		cl := getCluster(f.World, f.ids[name])
+		cl := controltest.GetCluster(f.World, f.ids[name])
 		return cl.ImageID == f.newer && cl.State == model.ClusterReady
 	})
 }
@@ -136,7 +136,8 @@ func wantFailure(t *testing.T, task *model.Task, want string) {
 func TestUpgradeCheck(t *testing.T) {
 	f := newFleet(t, "a")
 	start := func(spec *model.ClusterUpgradeCheckSpec) { spec.Start = true }
-	_, err := f.s.Upgrades.CheckUpgrade(t.Context(), f.ids["a"], model.ClusterUpgradeCheckSpec{ClusterChangeVersionOperation: toImage(f.Image)})
+	_, err := f.s.Upgrades.CheckUpgrade(t.Context(), f.ids["a"],
+		model.ClusterUpgradeCheckSpec{ClusterChangeVersionOperation: controltest.ToImage(f.Image)})
 	_ = controltest.Refused(t, err, model.CodeInvalidEntity)
 	f.Done(f.check("a", nil), nil)
 
@@ -196,7 +197,7 @@ func TestRolloutTakesAFewAtATimeAndSurvivesARestart(t *testing.T) {
 	releaseA()
 	f.awaitProgress(task, "1 of 4 clusters upgraded; upgrading b, c")
 	controltest.Await(f.World, store.Clusters, "the upgrades of b and c to start", func() bool {
-		return getCluster(f.World, f.ids["b"]).ImageID == f.newer && getCluster(f.World, f.ids["c"]).ImageID == f.newer
+		return controltest.GetCluster(f.World, f.ids["b"]).ImageID == f.newer && controltest.GetCluster(f.World, f.ids["c"]).ImageID == f.newer
 	})
 	f.Done(f.s.CancelTask(t.Context(), task.ID))
 	releaseB()
@@ -262,7 +263,7 @@ func TestClustersFollowTheirTypeInTheirWindows(t *testing.T) {
 	f.wantUpgraded("open")
 
 	f.budgets.Delete("blocked")
-	touchCluster(f.World, f.ids["blocked"])
+	controltest.TouchCluster(f.World, f.ids["blocked"])
 	f.setWindow("closed", -time.Hour)
 	f.awaitUpgrade("closed")
 	if f.wantUpgraded("closed", "open"); checks() != 1 {

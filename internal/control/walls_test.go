@@ -46,7 +46,7 @@ func newRivals(t *testing.T, hosts ...string) rivals {
 }
 
 func (w rivals) createOn(project, host string, subnets ...string) (*model.Task, error) {
-	spec := vmSpec(w.World, "vm")
+	spec := controltest.VMSpec(w.World, "vm")
 	spec.Affinities, spec.Subnets = []model.LocalitySpec{{Kind: "host", ID: host}}, subnets
 	return w.s.VMs.CreateVM(tasks.ForStaff(w.T.Context()), project, spec)
 }
@@ -93,7 +93,7 @@ func TestDedicatedHosts(t *testing.T) {
 	}
 
 	cluster := w.Done(w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1)))
-	w.Done(w.s.Clusters.ResizeCluster(ctx, cluster, workers(2)))
+	w.Done(w.s.Clusters.ResizeCluster(ctx, cluster, controltest.Workers(2)))
 	spec := controltest.HostSpec("spare")
 	spec.TenantID = w.Tenant
 	spare := w.Done(w.s.Hosts.CreateHost(ctx, spec))
@@ -167,7 +167,7 @@ func TestOwnedSubnets(t *testing.T) {
 	ctx, gateway := t.Context(), w.Hosts[0]
 	usesByDefault := func(project, want string) model.VMNetwork {
 		t.Helper()
-		got := getVM(w.World, w.Done(w.createOn(project, gateway))).Networks[0]
+		got := controltest.GetVM(w.World, w.Done(w.createOn(project, gateway))).Networks[0]
 		if got.SubnetID != want || !got.Filtered {
 			t.Errorf("got %+v, want a filtered interface in subnet %s", got, want)
 		}
@@ -247,7 +247,7 @@ func TestRefusalsConcealHosts(t *testing.T) {
 	w := newRivals(t, "h1")
 	w.Done(w.s.Tenancy.CreateFlavor(t.Context(), model.FlavorCreateSpec{Name: "ssd", Kind: model.FlavorPersistentDisk,
 		Cost: []model.QuotaLineItem{{Key: "persistent-disk", Value: 1, Unit: model.UnitCount}}}))
-	_, err := w.s.Disks.CreateDisk(t.Context(), w.Project, diskSpec("huge", 1<<15))
+	_, err := w.s.Disks.CreateDisk(t.Context(), w.Project, controltest.DiskSpec("huge", 1<<15))
 	e := controltest.Refused(t, err, model.CodeNotEnoughDatastore)
 	if got := fmt.Sprint(e, e.Data); strings.ContainsAny(got, "0123456789") {
 		t.Errorf("got %s, want no figures about hosts", got)

@@ -50,14 +50,14 @@ func (w *warmWorld) awaitFilled(size int) (all []*model.Cluster) {
 		all = inProject(w.World, store.Clusters, w.pool)
 		return len(all) == size && !slices.ContainsFunc(all, func(c *model.Cluster) bool { return c.State != model.ClusterReady || c.ImageID != w.Image })
 	})
-	controltest.Await(w.World, store.WarmPools, "the pool's count", func() bool { return fetch(w.World, store.WarmPools, w.pool).Ready == size })
+	controltest.Await(w.World, store.WarmPools, "the pool's count", func() bool { return controltest.Fetch(w.World, store.WarmPools, w.pool).Ready == size })
 	return all
 }
 
 // create creates a cluster, and checks whether it was a warm one.
 func (w *warmWorld) create(spec model.ClusterCreateSpec, warm bool) *model.Cluster {
 	w.T.Helper()
-	cl := fetch(w.World, store.Clusters, w.Done(w.s.Clusters.CreateCluster(w.T.Context(), w.Project, spec)))
+	cl := controltest.Fetch(w.World, store.Clusters, w.Done(w.s.Clusters.CreateCluster(w.T.Context(), w.Project, spec)))
 	if got := cl.WarmName != ""; got != warm || cl.Name != spec.Name || cl.ProjectID != w.Project {
 		w.T.Fatalf("got cluster %s of project %s, warm %t; want %s of %s, warm %t", cl.Name, cl.ProjectID, got, spec.Name, w.Project, warm)
 	}
@@ -94,12 +94,12 @@ func TestWarmClusterIsClaimed(t *testing.T) {
 	w.Done(w.s.Tenancy.UpdateProject(ctx, w.Project, model.LimitsSpec{Limits: controltest.Memory(4)}))
 	_, err = w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("more", 1))
 	controltest.Refused(t, err, model.CodeQuotaError)
-	if !fetch(w.World, store.Clusters, next.ID).Warm {
+	if !controltest.Fetch(w.World, store.Clusters, next.ID).Warm {
 		t.Error("a refused request took a warm cluster")
 	}
 
 	w.Done(w.s.WarmPools.DeleteWarmPool(ctx, w.pool))
-	w.Done(w.s.Clusters.ResizeCluster(ctx, cl.ID, workers(2)))
+	w.Done(w.s.Clusters.ResizeCluster(ctx, cl.ID, controltest.Workers(2)))
 	w.AuditHosts()
 }
 
@@ -138,12 +138,12 @@ func TestWarmClusterGrows(t *testing.T) {
 	warm := w.awaitFilled(1)[0]
 	_, err := w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("too-large", 29))
 	controltest.Refused(t, err, model.CodeQuotaError)
-	if !fetch(w.World, store.Clusters, warm.ID).Warm {
+	if !controltest.Fetch(w.World, store.Clusters, warm.ID).Warm {
 		t.Fatal("a refused request took the warm cluster")
 	}
 
 	cl := w.create(controltest.ClusterSpec("demo", 3), true)
-	if cl.State != model.ClusterReady || cl.WorkerCount != 3 || len(listNodes(w.World, cl.ID)) != 4 {
+	if cl.State != model.ClusterReady || cl.WorkerCount != 3 || len(controltest.ListNodes(w.World, cl.ID)) != 4 {
 		t.Errorf("got %+v, want a READY cluster with 3 workers", cl)
 	}
 	cold := controltest.ClusterSpec("cold", 3)
@@ -164,13 +164,14 @@ func TestWarmClusterInARestoredStoreIsHeld(t *testing.T) {
 	restoreBackup(w.World, content, nil)
 	w.Clock.Advance(10 * time.Minute) // the clocks of replicas may differ
 	w.s = w.Start()
-	if next := fetch(w.World, store.Clusters, w.Done(w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("next", 1)))); next.ID == forgotten.ID {
+	nextID := w.Done(w.s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("next", 1)))
+	if next := controltest.GetCluster(w.World, nextID); next.ID == forgotten.ID {
 		t.Fatal("a second request got the same cluster")
 	}
 
 	w.Done(w.s.WarmPools.ResizeWarmPool(ctx, w.pool, model.WarmPoolResizeOperation{Size: 0}))
 	controltest.Await(w.World, store.WarmPools, "an empty pool that names the cluster", func() bool {
-		filled := model.ConditionOf(fetch(w.World, store.WarmPools, w.pool).Conditions, model.ConditionFilled)
+		filled := model.ConditionOf(controltest.Fetch(w.World, store.WarmPools, w.pool).Conditions, model.ConditionFilled)
 		return strings.HasPrefix(filled.Message, "0 of 0") && strings.Contains(filled.Message, forgotten.ID)
 	})
 	_, err := w.s.WarmPools.DeleteWarmPool(ctx, w.pool)
@@ -191,7 +192,7 @@ func TestRestoredDeletionOfAPoolNamesItsHeldCluster(t *testing.T) {
 	restoreBackup(w.World, backUp(w.World), nil)
 	w.s = w.Start()
 	controltest.Await(w.World, store.Tasks, "the task to name the cluster", func() bool {
-		return strings.Contains(fmt.Sprint(fetch(w.World, store.Tasks, deletion.ID).Steps), "pleiad cluster delete "+held.ID)
+		return strings.Contains(fmt.Sprint(controltest.Fetch(w.World, store.Tasks, deletion.ID).Steps), "pleiad cluster delete "+held.ID)
 	})
 	w.Done(w.s.Clusters.DeleteCluster(t.Context(), held.ID))
 	w.Done(deletion, nil)
@@ -236,7 +237,8 @@ func TestWarmClaimsRace(t *testing.T) {
 	w.Done(w.s.WarmPools.DeleteWarmPool(ctx, w.pool))
 	wg.Wait()
 	for i := range tasks {
-		if cl := fetch(w.World, store.Clusters, w.Done(tasks[i], errs[i])); cl.Name != fmt.Sprint("c", i) || cl.State != model.ClusterReady {
+		if cl := controltest.Fetch(w.World, store.Clusters, w.Done(tasks[i], errs[i])); cl.Name != fmt.Sprint("c", i) ||
+			cl.State != model.ClusterReady {
 			t.Errorf("request %d: got cluster %s in state %s, want its own, READY", i, cl.Name, cl.State)
 		}
 	}
@@ -247,7 +249,8 @@ func TestWarmPoolReportsShortage(t *testing.T) {
 	w := newWarmWorld(t, 0)
 	id := w.Done(w.s.WarmPools.CreateWarmPool(t.Context(), model.WarmPoolCreateSpec{ClusterCreateSpec: controltest.ClusterSpec("huge", 100), Size: 1}))
 	controltest.Await(w.World, store.WarmPools, "the shortage", func() bool {
-		return model.ConditionOf(fetch(w.World, store.WarmPools, id).Conditions, model.ConditionFilled).Reason == string(model.CodeNotEnoughMemory)
+		filled := model.ConditionOf(controltest.Fetch(w.World, store.WarmPools, id).Conditions, model.ConditionFilled)
+		return filled.Reason == string(model.CodeNotEnoughMemory)
 	})
 }
 
@@ -308,8 +311,8 @@ func TestRootDiskSize(t *testing.T) {
 	if want := (model.QuotaLineItem{Key: "ephemeral-disk.capacity", Value: 20, Unit: model.UnitGB}); !slices.Contains(cl.Reserved, want) {
 		t.Errorf("got the reservation %v, want it to contain %v", cl.Reserved, want)
 	}
-	w.Done(w.s.Clusters.ResizeCluster(ctx, cl.ID, workers(2)))
-	for _, v := range listNodes(w.World, cl.ID) {
+	w.Done(w.s.Clusters.ResizeCluster(ctx, cl.ID, controltest.Workers(2)))
+	for _, v := range controltest.ListNodes(w.World, cl.ID) {
 		if v.Reserved.Disk != 10*controltest.GiB {
 			t.Errorf("%s: got a root disk of %d bytes, want 10 GiB", v.Name, v.Reserved.Disk)
 		}

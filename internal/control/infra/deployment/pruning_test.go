@@ -1,4 +1,4 @@
-package control_test
+package deployment_test
 
 import (
 	"context"
@@ -47,7 +47,7 @@ func TestOldTasksArePruned(t *testing.T) {
 		if err != nil || again <= 0 {
 			t.Fatalf("got requeue delay %v, %v; want a positive delay", again, err)
 		}
-		return countTasks(w)
+		return controltest.CountTasks(w)
 	}
 	w.Clock.Advance(deployment.TaskRetention - time.Hour)
 	if n := prune(); n != 3*many+2 {
@@ -76,5 +76,5 @@ func TestShardOwnerPrunesAutomatically(t *testing.T) {
 	w.Stop()
 	w.Clock.Advance(deployment.TaskRetention + time.Minute)
 	w.Start()
-	controltest.Await(w, store.Tasks, "the expired task to be pruned", func() bool { return countTasks(w) == 0 })
+	controltest.Await(w, store.Tasks, "the expired task to be pruned", func() bool { return controltest.CountTasks(w) == 0 })
 }

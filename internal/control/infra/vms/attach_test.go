@@ -1,4 +1,4 @@
-package control_test
+package vms_test
 
 import (
 	"context"
@@ -18,22 +18,23 @@ import (
 
 func TestPersistentDisk(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
 	before := w.Dump()
-	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, diskSpec("data", 20)))
-	if d := getDisk(w, disk); d.State != model.DiskDetached || d.Datastore == "" || d.Host == "" || len(d.VMs) != 0 {
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("data", 20)))
+	if d := controltest.GetDisk(w, disk); d.State != model.DiskDetached || d.Datastore == "" || d.Host == "" || len(d.VMs) != 0 {
 		t.Errorf("got new disk %+v, want it placed and detached", d)
 	}
 	w.AuditHosts()
-	near := vmSpec(w, "first")
+	near := controltest.VMSpec(w, "first")
 	near.Affinities = []model.LocalitySpec{{Kind: "disk", ID: disk}}
 	first := w.Done(s.VMs.CreateVM(ctx, w.Project, near))
 	near.Name = "second"
 	second := w.Done(s.VMs.CreateVM(ctx, w.Project, near))
 	at := model.VMDiskOperation{DiskID: disk, Arguments: map[string]string{"path": "/var/lib/data"}}
 	w.Done(s.VMs.AttachDisk(ctx, first, at))
-	if d, v := getDisk(w, disk), getVM(w, first); d.State != model.DiskAttached || !slices.Equal(d.VMs, []string{first}) ||
+	if d, v := controltest.GetDisk(w, disk), controltest.GetVM(w, first); d.State != model.DiskAttached ||
+		!slices.Equal(d.VMs, []string{first}) ||
 		v.Persistent(disk).State != model.DiskAttached || v.Persistent(disk).Path != "/var/lib/data" {
 		t.Errorf("got disk %+v and VM %+v, want them attached at /var/lib/data", d, v)
 	}
@@ -47,7 +48,8 @@ func TestPersistentDisk(t *testing.T) {
 	controltest.Refused(t, err, model.CodeInvalidEntity)
 	w.AuditHosts()
 	w.Done(s.VMs.DetachDisk(ctx, first, at))
-	if d, v := getDisk(w, disk), getVM(w, first); d.State != model.DiskDetached || len(d.VMs) != 0 || v.Persistent(disk) != nil {
+	if d, v := controltest.GetDisk(w, disk), controltest.GetVM(w, first); d.State != model.DiskDetached ||
+		len(d.VMs) != 0 || v.Persistent(disk) != nil {
 		t.Errorf("got disk %+v and VM %+v, want them detached", d, v)
 	}
 	w.Done(s.VMs.StartVM(ctx, second))
@@ -57,7 +59,7 @@ func TestPersistentDisk(t *testing.T) {
 	for _, id := range []string{first, second} {
 		w.Done(s.VMs.DeleteVM(ctx, id))
 	}
-	if d := getDisk(w, disk); d.State != model.DiskDetached {
+	if d := controltest.GetDisk(w, disk); d.State != model.DiskDetached {
 		t.Errorf("after deleting the VMs: got disk %+v, want DETACHED", d)
 	}
 	w.Done(s.Disks.DeleteDisk(ctx, disk))
@@ -68,14 +70,14 @@ func TestPersistentDisk(t *testing.T) {
 // Attaching a disk to a VM on another host moves the disk. A failed move leaves it where it was.
 func TestDiskMoves(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
 	before := w.Dump()
 	on := func(host string) []model.LocalitySpec { return []model.LocalitySpec{{Kind: "host", ID: host}} }
-	near := diskSpec("data", 20)
+	near := controltest.DiskSpec("data", 20)
 	near.Affinities = on("h1")
 	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, near))
-	far := vmSpec(w, "far")
+	far := controltest.VMSpec(w, "far")
 	far.Affinities = on("h2")
 	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, far))
 	op := model.VMDiskOperation{DiskID: disk}
@@ -88,17 +90,18 @@ func TestDiskMoves(t *testing.T) {
 				}
 				return nil
 			})
-			if e := failedStep(t, w.Finished(s.VMs.AttachDisk(ctx, vm, op))); e.Code != model.CodeHypervisorError {
+			if e := controltest.FailedStep(t, w.Finished(s.VMs.AttachDisk(ctx, vm, op))); e.Code != model.CodeHypervisorError {
 				t.Errorf("%s failed: got %v, want HypervisorError", fault.Op, &e)
 			}
-			if d := getDisk(w, disk); d.Host != "h1" || d.State != model.DiskDetached || d.Moving != nil || len(d.VMs) > 0 || getVM(w, vm).Persistent(disk) != nil {
+			if d := controltest.GetDisk(w, disk); d.Host != "h1" || d.State != model.DiskDetached ||
+				d.Moving != nil || len(d.VMs) > 0 || controltest.GetVM(w, vm).Persistent(disk) != nil {
 				t.Errorf("%s failed: got disk %+v, want it detached on h1", fault.Op, d)
 			}
 			w.AuditHosts()
 		}
 	}
 	// A simulated disk's content is a boot count. Boot once to check that the move preserves it.
-	local := vmSpec(w, "local")
+	local := controltest.VMSpec(w, "local")
 	local.Affinities = on("h1")
 	first := w.Done(s.VMs.CreateVM(ctx, w.Project, local))
 	w.Done(s.VMs.AttachDisk(ctx, first, op))
@@ -113,7 +116,7 @@ func TestDiskMoves(t *testing.T) {
 		return nil
 	})
 	w.Done(s.VMs.AttachDisk(ctx, vm, op))
-	if d := getDisk(w, disk); d.Host != "h2" || d.State != model.DiskAttached || d.Moving != nil {
+	if d := controltest.GetDisk(w, disk); d.Host != "h2" || d.State != model.DiskAttached || d.Moving != nil {
 		t.Errorf("got disk %+v, want it attached on h2", d)
 	} else if seen := w.Fleet.Host("h2").DiskSeen(d.Volume); seen != 1 {
 		t.Errorf("got boot count %d on the moved disk, want 1", seen)
@@ -134,16 +137,16 @@ func TestDiskMoves(t *testing.T) {
 // move. It must affect only its own copy.
 func TestDiskMoveByStaleShardOwner(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
-	near := diskSpec("data", 20)
+	near := controltest.DiskSpec("data", 20)
 	near.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
 	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, near))
-	far := vmSpec(w, "far")
+	far := controltest.VMSpec(w, "far")
 	far.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h2"}}
 	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, far))
 	inside, proceed := make(chan struct{}), make(chan struct{})
-	arm, matches := matchOnce("ImportDisk", sim.After)
+	arm, matches := controltest.MatchOnce("ImportDisk", sim.After)
 	arm()
 	w.SetHook(func(ctx context.Context, c sim.Call, m sim.Moment) error {
 		if matches(c, m) {
@@ -165,7 +168,7 @@ func TestDiskMoveByStaleShardOwner(t *testing.T) {
 	close(proceed)
 	w.Done(task, nil)
 	w.Stop() // wait for the first replica to finish
-	d := getDisk(w, disk)
+	d := controltest.GetDisk(w, disk)
 	if d.State != model.DiskAttached || d.Host != "h2" || w.Fleet.Host("h2").DiskSeen(d.Volume) != 0 {
 		t.Errorf("got disk %+v and volumes %v on h2, want it attached and present there", d, w.Fleet.Host("h2").DiskIDs())
 	}
@@ -178,12 +181,12 @@ func TestDiskMoveByStaleShardOwner(t *testing.T) {
 // which is never removed automatically.
 func TestRestoreKeepsMovedDisk(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
-	near := diskSpec("data", 20)
+	near := controltest.DiskSpec("data", 20)
 	near.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
 	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, near))
-	original := getDisk(w, disk)
+	original := controltest.GetDisk(w, disk)
 	d, _, err := w.Fleet.Connect(ctx, hypervisor.Target{Address: "h2"})
 	if err != nil {
 		t.Fatal(err)
@@ -206,7 +209,7 @@ func TestRestoreKeepsMovedDisk(t *testing.T) {
 	if ids := w.Fleet.Host("h2").DiskIDs(); len(ids) != 1 {
 		t.Errorf("got volumes %v on h2, want 1", ids)
 	}
-	if o := listOrphans(w); len(o) != 1 || !o[0].Held {
+	if o := controltest.ListOrphans(w); len(o) != 1 || !o[0].Held {
 		t.Errorf("got orphans %+v, want one held orphan", o)
 	}
 }
@@ -215,13 +218,13 @@ func TestRestoreKeepsMovedDisk(t *testing.T) {
 // until that host confirms the removal.
 func TestOrphanedDiskWithOldCopy(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
 	before := w.Dump()
-	near := diskSpec("data", 20)
+	near := controltest.DiskSpec("data", 20)
 	near.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
 	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, near))
-	far := vmSpec(w, "far")
+	far := controltest.VMSpec(w, "far")
 	far.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h2"}}
 	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, far))
 	w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
@@ -239,7 +242,7 @@ func TestOrphanedDiskWithOldCopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	controltest.Await(w, store.Disks, "the disk deletion to fail", func() bool {
-		return model.ConditionOf(getDisk(w, disk).Conditions, hosts.ConditionDeleted).Status == "False"
+		return model.ConditionOf(controltest.GetDisk(w, disk).Conditions, hosts.ConditionDeleted).Status == "False"
 	})
 	w.Clock.Advance(2 * hosts.OrphanAfter)
 	w.Done(task, nil)
@@ -251,7 +254,7 @@ func TestOrphanedDiskWithOldCopy(t *testing.T) {
 	stepper.Check(w.Hosts[0])
 	w.Audit()
 	w.Fleet.Host("h2").SetDown(false)
-	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(listOrphans(w)) == 0 })
+	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(controltest.ListOrphans(w)) == 0 })
 	w.Done(s.VMs.DeleteVM(ctx, vm))
 	w.AuditHosts()
 	controltest.Same(t, before, w.Dump())

@@ -1,4 +1,4 @@
-package control_test
+package moves_test
 
 import (
 	"context"
@@ -12,7 +12,6 @@ import (
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/hypervisor/sim"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/store"
 )
 
 // sharedWorld returns a running world in which h1 and h2 share 100 GB under different names, and
@@ -26,41 +25,24 @@ func sharedWorld(t *testing.T) (*controltest.World, *controltest.Server) {
 	}
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(100), "h1", "h2", "h3")
-	w.Done(s.Tenancy.CreateFlavor(t.Context(), persistentFlavor))
+	w.Done(s.Tenancy.CreateFlavor(t.Context(), controltest.PersistentFlavor))
 	return w, s
-}
-
-func listDatastores(w *controltest.World) (all []*model.Datastore) {
-	w.Update(func(tx *store.Tx) error { all = controltest.MustList(w, tx, store.Datastores); return nil })
-	return all
-}
-
-func diskSpecOn(host string, gb int) model.DiskCreateSpec {
-	spec := diskSpec("data", gb)
-	spec.Affinities = []model.LocalitySpec{{Kind: "host", ID: host}}
-	return spec
-}
-
-func vmSpecOn(w *controltest.World, host string, near ...model.LocalitySpec) model.VMCreateSpec {
-	spec := vmSpec(w, "on-"+host)
-	spec.Affinities = append(near, model.LocalitySpec{Kind: "host", ID: host})
-	return spec
 }
 
 func TestSharedSpaceIsPromisedOnce(t *testing.T) {
 	t.Parallel()
 	w, s := sharedWorld(t)
-	if all := listDatastores(w); len(all) != 2 || !slices.Equal(all[0].HostIDs(), w.Hosts[:2]) {
+	if all := controltest.ListDatastores(w); len(all) != 2 || !slices.Equal(all[0].HostIDs(), w.Hosts[:2]) {
 		t.Fatalf("got %d datastores, the first %+v; want one for h1 and h2, and one for h3", len(all), all[0])
 	}
 	stale := w.Controller("stale") // it does not watch, so its placement sees an empty datastore
 	if err := stale.Ledger.Refresh(); err != nil {
 		t.Fatal(err)
 	}
-	w.Done(s.Disks.CreateDisk(t.Context(), w.Project, diskSpecOn("h1", 60)))
-	_, err := stale.Disks.CreateDisk(t.Context(), w.Project, diskSpecOn("h2", 41))
+	w.Done(s.Disks.CreateDisk(t.Context(), w.Project, controltest.DiskSpecOn("h1", 60)))
+	_, err := stale.Disks.CreateDisk(t.Context(), w.Project, controltest.DiskSpecOn("h2", 41))
 	controltest.Refused(t, err, model.CodeNotEnoughDatastore)
-	w.Done(stale.Disks.CreateDisk(t.Context(), w.Project, diskSpecOn("h2", 40)))
+	w.Done(stale.Disks.CreateDisk(t.Context(), w.Project, controltest.DiskSpecOn("h2", 40)))
 	w.AuditHosts()
 }
 
@@ -68,22 +50,22 @@ func TestSharedDiskAttachesAnywhere(t *testing.T) {
 	t.Parallel()
 	w, s := sharedWorld(t)
 	ctx := t.Context()
-	id := w.Done(s.Disks.CreateDisk(ctx, w.Project, diskSpecOn("h1", 60)))
+	id := w.Done(s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpecOn("h1", 60)))
 	op := model.VMDiskOperation{DiskID: id}
-	near := []model.LocalitySpec{{Kind: "disk", ID: id}, {Kind: "datastore", ID: listDatastores(w)[0].ID}}
-	_, err := s.VMs.CreateVM(ctx, w.Project, vmSpecOn(w, "h3", near...))
+	near := []model.LocalitySpec{{Kind: "disk", ID: id}, {Kind: "datastore", ID: controltest.ListDatastores(w)[0].ID}}
+	_, err := s.VMs.CreateVM(ctx, w.Project, controltest.VMSpecOn(w, "h3", near...))
 	controltest.Refused(t, err, model.CodeMoreThanOneHostAffinity)
-	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpecOn(w, "h2", near...)))
+	vm := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpecOn(w, "h2", near...)))
 	w.Fleet.Host("h1").SetDown(true)
 	w.Done(s.VMs.AttachDisk(ctx, vm, op))
-	if d := getDisk(w, id); d.Host != "h2" || d.Datastore != "san-h2" || d.Volume != id || d.Left != nil {
+	if d := controltest.GetDisk(w, id); d.Host != "h2" || d.Datastore != "san-h2" || d.Volume != id || d.Left != nil {
 		t.Errorf("got %+v, want the same volume on san-h2", d)
 	}
 	w.AuditHosts()
 
 	// A host without the datastore still gets a copy.
 	w.Done(s.VMs.DetachDisk(ctx, vm, op))
-	w.Done(s.VMs.AttachDisk(ctx, w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpecOn(w, "h3"))), op))
+	w.Done(s.VMs.AttachDisk(ctx, w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpecOn(w, "h3"))), op))
 	w.AuditHosts()
 }
 
@@ -92,8 +74,9 @@ func TestSharedDiskHasOneWriter(t *testing.T) {
 	t.Parallel()
 	w, first := sharedWorld(t)
 	ctx := t.Context()
-	op := model.VMDiskOperation{DiskID: w.Done(first.Disks.CreateDisk(ctx, w.Project, diskSpecOn("h1", 1)))}
-	old, next := w.Done(first.VMs.CreateVM(ctx, w.Project, vmSpecOn(w, "h1"))), w.Done(first.VMs.CreateVM(ctx, w.Project, vmSpecOn(w, "h2")))
+	op := model.VMDiskOperation{DiskID: w.Done(first.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpecOn("h1", 1)))}
+	old := w.Done(first.VMs.CreateVM(ctx, w.Project, controltest.VMSpecOn(w, "h1")))
+	next := w.Done(first.VMs.CreateVM(ctx, w.Project, controltest.VMSpecOn(w, "h2")))
 	w.Done(first.VMs.AttachDisk(ctx, old, op))
 	w.Stop()
 	s := w.Step()
@@ -118,7 +101,7 @@ func TestEvacuationHandsOverSharedDisks(t *testing.T) {
 	t.Parallel()
 	w, s := sharedWorld(t)
 	ctx := t.Context()
-	id := w.Done(s.Disks.CreateDisk(ctx, w.Project, diskSpecOn("h1", 1)))
+	id := w.Done(s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpecOn("h1", 1)))
 	w.Done(s.Hosts.EnterMaintenance(ctx, w.Hosts[0]))
 	w.Done(s.Hosts.DeleteHost(ctx, w.Hosts[0]))
 	w.AuditHosts()
@@ -126,7 +109,7 @@ func TestEvacuationHandsOverSharedDisks(t *testing.T) {
 	controltest.Refused(t, err, model.CodeContainerNotEmpty)
 	w.Done(s.Disks.DeleteDisk(ctx, id))
 	w.Done(s.Hosts.DeleteHost(ctx, w.Hosts[1]))
-	if all := listDatastores(w); len(all) != 1 {
+	if all := controltest.ListDatastores(w); len(all) != 1 {
 		t.Errorf("got %d datastores, want only that of h3", len(all))
 	}
 }
@@ -135,11 +118,11 @@ func TestSweepSparesWhatOtherHostsOwn(t *testing.T) {
 	t.Parallel()
 	w, first := sharedWorld(t)
 	ctx := t.Context()
-	disk := w.Done(first.Disks.CreateDisk(ctx, w.Project, diskSpecOn("h1", 1)))
-	spec := vmSpecOn(w, "h1")
+	disk := w.Done(first.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpecOn("h1", 1)))
+	spec := controltest.VMSpecOn(w, "h1")
 	spec.AttachedDisks = append(spec.AttachedDisks, model.AttachedDiskCreateSpec{Name: "scratch", Flavor: "cluster-vm-disk", CapacityGB: 1})
 	vm := w.Done(first.VMs.CreateVM(ctx, w.Project, spec))
-	scratch := getVM(w, vm).AttachedDisks[1].ID
+	scratch := controltest.GetVM(w, vm).AttachedDisks[1].ID
 	w.Stop()
 
 	// Host h2 also lists the VM, its ephemeral disk, a real orphan, and an attachment that the
@@ -162,7 +145,7 @@ func TestSweepSparesWhatOtherHostsOwn(t *testing.T) {
 		return nil
 	})
 	s.Check(w.Hosts[1])
-	if all := listOrphans(w); len(all) != 1 || all[0].ID != "stray" {
+	if all := controltest.ListOrphans(w); len(all) != 1 || all[0].ID != "stray" {
 		t.Errorf("got %d orphans, want only the stray disk", len(all))
 	}
 	w.Clock.Advance(orphans.Grace)

@@ -1,4 +1,4 @@
-package control_test
+package images_test
 
 import (
 	"bytes"
@@ -20,11 +20,6 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive"
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
-
-func imageOn(w *controltest.World, id string, hosts int, progress string) bool {
-	img, err := store.Images.Get(w.Store, id)
-	return err == nil && len(img.Hosts) == hosts && img.ReplicationProgress == progress && img.State == model.StateReady
-}
 
 // An eager upload does not wait for an unreachable host, which gets the image when it returns.
 func TestEagerImageDoesNotWaitForSilentHost(t *testing.T) {
@@ -50,7 +45,7 @@ func TestEagerImageDoesNotWaitForSilentHost(t *testing.T) {
 	if step := task.Steps[1]; task.State != model.TaskCompleted || step.Progress != "on 1 of 2 hosts" {
 		t.Errorf("got task\n%s\nwant COMPLETED on 1 of 2 hosts", controltest.Describe(task))
 	}
-	if id := task.Entity.ID; !imageOn(w, id, 1, "50%") {
+	if id := task.Entity.ID; !controltest.ImageOn(w, id, 1, "50%") {
 		t.Error("want the image READY on 1 of 2 hosts")
 	}
 	mu.Lock()
@@ -60,7 +55,7 @@ func TestEagerImageDoesNotWaitForSilentHost(t *testing.T) {
 	mu.Unlock()
 	w.Fleet.Host("h2").SetDown(false)
 	stepper.Wake(hosts.Noun, w.Hosts[1])
-	controltest.Await(w, store.Images, "the image to reach both hosts", func() bool { return imageOn(w, task.Entity.ID, 2, "100%") })
+	controltest.Await(w, store.Images, "the image to reach both hosts", func() bool { return controltest.ImageOn(w, task.Entity.ID, 2, "100%") })
 }
 
 // An eager upload completes even if a copy fails, and reports the error.
@@ -80,7 +75,7 @@ func TestEagerImageReportsFailures(t *testing.T) {
 		t.Errorf("got task\n%s\nwant COMPLETED on 1 of 2 hosts, with the host's error", controltest.Describe(task))
 	}
 	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
-	controltest.Await(w, store.Images, "the image to reach both hosts", func() bool { return imageOn(w, task.Entity.ID, 2, "100%") })
+	controltest.Await(w, store.Images, "the image to reach both hosts", func() bool { return controltest.ImageOn(w, task.Entity.ID, 2, "100%") })
 }
 
 // An image is copied to ParallelCopies hosts at a time.
@@ -132,7 +127,7 @@ func TestImageCopyConcurrency(t *testing.T) {
 		}
 	})
 	w.SetUp(s, controltest.Memory(10), names...)
-	if !imageOn(w, w.Image, len(names), "100%") || most != images.ParallelCopies {
+	if !controltest.ImageOn(w, w.Image, len(names), "100%") || most != images.ParallelCopies {
 		t.Errorf("got %d concurrent copies, want %d and the image on every host", most, images.ParallelCopies)
 	}
 }
@@ -232,7 +227,7 @@ func TestImageDeletedWhileHostIsDown(t *testing.T) {
 
 func TestImageSkipsHostsThatCannotRunIt(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	facts := sim.DefaultFacts(4, 8*controltest.GiB, 100*controltest.GiB)
 	facts.ImageFormats = []string{string(archive.QCOW2)}
 	kvm := w.Fleet.AddHost("kvm", facts)
@@ -243,14 +238,14 @@ func TestImageSkipsHostsThatCannotRunIt(t *testing.T) {
 	if got := kvm.Images(); !slices.Equal(got, []string{disk}) {
 		t.Errorf("got images %v on the host, want only %s", got, disk)
 	}
-	if !imageOn(w, container, 1, "100%") {
+	if !controltest.ImageOn(w, container, 1, "100%") {
 		t.Error("want the container image complete with one copy")
 	}
 }
 
 func TestVanishedImageIsCopiedAgain(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	d, _, err := w.Fleet.Connect(t.Context(), hypervisor.Target{Address: controltest.HostSpec("h1").Address, Fingerprint: sim.Fingerprint("h1")})
 	if err != nil {
 		t.Fatal(err)
@@ -258,14 +253,14 @@ func TestVanishedImageIsCopiedAgain(t *testing.T) {
 	if err := errors.Join(d.DeleteImage(t.Context(), w.Image), d.Close()); err != nil {
 		t.Fatal(err)
 	}
-	w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "box")))
 	w.AuditHosts()
 }
 
 // A template that all hosts refuse fails at once, even if it was meant to be copied on demand.
 func TestRefusedImage(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	w.SetHook(func(_ context.Context, call sim.Call, _ sim.Moment) error {
 		if call.Op == "EnsureImage" {
 			return model.Errorf(model.CodeUnsupported, "the template has no agent")

@@ -1,4 +1,4 @@
-package control_test
+package vms_test
 
 import (
 	"context"
@@ -21,7 +21,7 @@ func TestResizeVM(t *testing.T) {
 	for name, gb := range map[string]float64{"small": 1, "fits": 4, "over-capacity": 5, "over-quota": 6} {
 		w.Done(s.Tenancy.CreateFlavor(ctx, controltest.VMFlavor(name, gb)))
 	}
-	spec := vmSpec(w, "box")
+	spec := controltest.VMSpec(w, "box")
 	spec.Flavor = "small"
 	id := w.Done(s.VMs.CreateVM(ctx, w.Project, spec))
 	before := w.Dump()
@@ -38,7 +38,7 @@ func TestResizeVM(t *testing.T) {
 	hostMemory := func() int64 { return w.Fleet.Host("h1").Specs()[0].Resources.Memory }
 	w.Done(resize("fits"))
 	w.Audit()
-	if v := getVM(w, id); v.Flavor != "fits" || hostMemory() != 4*controltest.GiB {
+	if v := controltest.GetVM(w, id); v.Flavor != "fits" || hostMemory() != 4*controltest.GiB {
 		t.Errorf("got flavor %s and %d bytes on the host, want fits and 4 GiB", v.Flavor, hostMemory())
 	}
 	w.Done(resize("small"))
@@ -51,7 +51,7 @@ func TestResizeVM(t *testing.T) {
 		}
 		return nil
 	})
-	failedStep(t, w.Finished(resize("fits")))
+	controltest.FailedStep(t, w.Finished(resize("fits")))
 	w.Audit()
 	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
 	if hostMemory() != controltest.GiB {
@@ -68,7 +68,7 @@ func TestResizeVM(t *testing.T) {
 // A server accepts requests before its watch has loaded the hosts.
 func TestResizeVMRightAfterStart(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
-	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w, s := controltest.SetUpForVMs(t, "h1")
+	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "box")))
 	w.Done(w.Controller("new").VMs.ResizeVM(t.Context(), id, model.VMResizeOperation{Flavor: "cluster-master-vm"}))
 }

@@ -1,4 +1,4 @@
-package control_test
+package clusters_test
 
 import (
 	"context"
@@ -12,10 +12,6 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-func toImage(id string) model.ClusterChangeVersionOperation {
-	return model.ClusterChangeVersionOperation{NewImageID: id}
-}
-
 // An upgrade needs no spare quota, and the old image can be deleted afterwards.
 func TestChangeVersion(t *testing.T) {
 	t.Parallel()
@@ -25,19 +21,19 @@ func TestChangeVersion(t *testing.T) {
 	ctx := context.Background()
 	newer := w.NewImage(s, "newer", controltest.NewerVersion)
 	before := w.Dump()
-	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, withMasters("demo", 3, 2)))
-	reserved := controltest.Parse(w, getCluster(w, id).Reserved)
-	task := w.Finished(s.Clusters.ChangeClusterVersion(ctx, id, toImage(newer)))
+	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.WithMasters("demo", 3, 2)))
+	reserved := controltest.Parse(w, controltest.GetCluster(w, id).Reserved)
+	task := w.Finished(s.Clusters.ChangeClusterVersion(ctx, id, controltest.ToImage(newer)))
 	if task.State != model.TaskCompleted || task.Operation != "CHANGE_CLUSTER_VERSION" ||
 		!strings.HasPrefix(task.Steps[0].Progress, "5 of 5 nodes have image newer") {
 		t.Errorf("got task\n%s\nwant CHANGE_CLUSTER_VERSION completed for 5 of 5 nodes", controltest.Describe(task))
 	}
-	cl := getCluster(w, id)
+	cl := controltest.GetCluster(w, id)
 	if cl.State != model.ClusterReady || cl.Version != controltest.NewerVersion || cl.ImageID != newer || cl.ExtendedProperties["cluster_version"] != controltest.NewerVersion ||
 		!controltest.Equal(controltest.Parse(w, cl.Reserved), reserved) {
 		t.Errorf("got cluster %+v, want READY at the new version with the same reservation", cl)
 	}
-	for _, v := range listNodes(w, id) {
+	for _, v := range controltest.ListNodes(w, id) {
 		if v.SourceImageID != newer {
 			t.Errorf("%s: got image %s, want %s", v.Name, v.SourceImageID, newer)
 		}
@@ -60,7 +56,7 @@ func TestChangeVersionWaitsForCapacity(t *testing.T) {
 	ctx := context.Background()
 	newer := w.NewImage(s, "newer", controltest.NewerVersion)
 	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 1)))
-	task, err := s.Clusters.ChangeClusterVersion(ctx, id, toImage(newer))
+	task, err := s.Clusters.ChangeClusterVersion(ctx, id, controltest.ToImage(newer))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,27 +65,28 @@ func TestChangeVersionWaitsForCapacity(t *testing.T) {
 		return err == nil && strings.Contains(now.Steps[0].Progress, "0 of 2 nodes have image newer; demo-master-0 cannot be replaced: ")
 	})
 	// Other operations are rejected during the upgrade.
-	_, err = s.Clusters.ResizeCluster(ctx, id, workers(2))
+	_, err = s.Clusters.ResizeCluster(ctx, id, controltest.Workers(2))
 	e := controltest.Refused(t, err, model.CodeStateError)
 	if e.Data["state"] != string(model.ClusterResizing) {
 		t.Errorf("got error data %v, want state RESIZING", e.Data)
 	}
 	// The upgrade can be canceled and started again.
-	w.Done(s.Clusters.ChangeClusterVersion(ctx, id, toImage(w.Image)))
+	w.Done(s.Clusters.ChangeClusterVersion(ctx, id, controltest.ToImage(w.Image)))
 	if off := w.Finished(task, nil); off.State != model.TaskError || off.Steps[0].Errors[0].Code != model.CodeConcurrentTask {
 		t.Errorf("got canceled task\n%s\nwant a ConcurrentTask error", controltest.Describe(off))
 	}
-	if names := listNodeNames(w, id); getCluster(w, id).State != model.ClusterReady || !slices.Equal(names, []string{"demo-master-0", "demo-worker-0"}) {
-		t.Errorf("after canceling: got %s with nodes %v, want READY with the original nodes", getCluster(w, id).State, names)
+	if names := controltest.ListNodeNames(w, id); controltest.GetCluster(w, id).State != model.ClusterReady ||
+		!slices.Equal(names, []string{"demo-master-0", "demo-worker-0"}) {
+		t.Errorf("after canceling: got %s with nodes %v, want READY with the original nodes", controltest.GetCluster(w, id).State, names)
 	}
-	if task, err = s.Clusters.ChangeClusterVersion(ctx, id, toImage(newer)); err != nil {
+	if task, err = s.Clusters.ChangeClusterVersion(ctx, id, controltest.ToImage(newer)); err != nil {
 		t.Fatal(err)
 	}
 	w.Host("h2", 64*controltest.GiB, nil)
 	w.Done(s.Hosts.CreateHost(ctx, controltest.HostSpec("h2")))
-	touchCluster(w, id)
+	controltest.TouchCluster(w, id)
 	w.Done(task, nil)
-	if names := listNodeNames(w, id); !slices.Equal(names, []string{"demo-master-1", "demo-worker-1"}) {
+	if names := controltest.ListNodeNames(w, id); !slices.Equal(names, []string{"demo-master-1", "demo-worker-1"}) {
 		t.Errorf("got nodes %v, want demo-master-1 and demo-worker-1", names)
 	}
 }
@@ -110,10 +107,10 @@ func TestChangeVersionRefused(t *testing.T) {
 		w.NewImage(s, "far", "v9.10.0"):  model.CodeInvalidEntity,
 		w.NewImage(s, "older", "v9.7.9"): model.CodeInvalidEntity,
 	} {
-		_, err := s.Clusters.ChangeClusterVersion(ctx, id, toImage(image))
+		_, err := s.Clusters.ChangeClusterVersion(ctx, id, controltest.ToImage(image))
 		controltest.Refused(t, err, code)
 	}
-	_, err := s.Clusters.ChangeClusterVersion(ctx, "nothing", toImage(w.Image))
+	_, err := s.Clusters.ChangeClusterVersion(ctx, "nothing", controltest.ToImage(w.Image))
 	controltest.Refused(t, err, model.CodeClusterNotFound)
 	controltest.Same(t, withoutImages(before), withoutImages(w.Dump()))
 }

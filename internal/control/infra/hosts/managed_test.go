@@ -1,4 +1,4 @@
-package control_test
+package hosts_test
 
 import (
 	"context"
@@ -92,7 +92,7 @@ func TestHostsAtOneAddress(t *testing.T) {
 		c.change(&spec)
 		task, err := registerHost(s, spec)
 		if err == nil {
-			err = new(failedStep(t, w.Finished(task, nil)))
+			err = new(controltest.FailedStep(t, w.Finished(task, nil)))
 		}
 		if !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v, want %q", err, c.want)
@@ -165,7 +165,7 @@ func TestUpdateHostSettings(t *testing.T) {
 		controltest.Refused(t, err, model.CodeInvalidEntity)
 	}
 	w.Done(other.UpdateHost(t.Context(), id, model.HostUpdateSpec{Metadata: map[string]string{"datastore": "default", "rack": ""}}))
-	if h := checkedHost(w, s, id); len(h.Facts.Datastores) != 1 || len(h.Metadata) != 3 || len(listDatastores(w)) != 1 {
+	if h := checkedHost(w, s, id); len(h.Facts.Datastores) != 1 || len(h.Metadata) != 3 || len(controltest.ListDatastores(w)) != 1 {
 		t.Errorf("got %+v, want one datastore and no rack", h)
 	}
 	w.Done(other.UpdateHost(t.Context(), id, model.HostUpdateSpec{Metadata: map[string]string{"cluster": "/moved/east"}}))
@@ -176,9 +176,9 @@ func TestUpdateHostSettings(t *testing.T) {
 
 func TestHostCheck(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	ctx := t.Context()
-	spec := vmSpec(w, "a")
+	spec := controltest.VMSpec(w, "a")
 	spec.Subnets = []string{w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "tiny", PortGroups: model.PortGroups{Names: []string{"vmnet"}},
 		CIDR: "100.65.0.0/24", RangeStart: "100.65.0.9", RangeEnd: "100.65.0.9"}))}
 	w.Done(s.VMs.CreateVM(ctx, w.Project, spec))

@@ -1,9 +1,8 @@
-package control_test
+package images_test
 
 import (
 	"bytes"
 	"compress/gzip"
-	"encoding/binary"
 	"errors"
 	"log/slog"
 	"slices"
@@ -20,28 +19,16 @@ import (
 	"github.com/pleiad/pleiad/nodeimage/archive/archivetest"
 )
 
-// discSize is the size of emptyDisc.
-const discSize = 20 * 2048
-
-// emptyDisc returns an ISO image that has only its primary descriptor.
-func emptyDisc() []byte {
-	disc := make([]byte, discSize)
-	copy(disc[0x8000:], "\x01CD001")
-	binary.LittleEndian.PutUint32(disc[0x8000+80:], discSize/2048)
-	binary.LittleEndian.PutUint16(disc[0x8000+128:], 2048)
-	return disc
-}
-
 func TestIncompleteDiscIsRefused(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
-	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
-	_, err := s.VMs.AttachISO(t.Context(), id, "tools.iso", bytes.NewReader(emptyDisc()[:discSize-2048]))
+	w, s := controltest.SetUpForVMs(t, "h1")
+	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "box")))
+	_, err := s.VMs.AttachISO(t.Context(), id, "tools.iso", bytes.NewReader(controltest.EmptyDisc()[:controltest.DiscSize-2048]))
 	_ = controltest.Refused(t, err, model.CodeUnsupportedImageFileType)
-	if got := w.Fleet.Host("h1").Disc(id); got != "" || len(getVM(w, id).AttachedISOs) != 0 {
+	if got := w.Fleet.Host("h1").Disc(id); got != "" || len(controltest.GetVM(w, id).AttachedISOs) != 0 {
 		t.Errorf("got disc %q in the drive, want none", got)
 	}
-	_, err = s.VMs.AttachISO(t.Context(), id, "tools (1).iso", bytes.NewReader(emptyDisc()))
+	_, err = s.VMs.AttachISO(t.Context(), id, "tools (1).iso", bytes.NewReader(controltest.EmptyDisc()))
 	if got := controltest.Refused(t, err, model.CodeInvalidEntity).Action; !strings.Contains(got, "tools-1.iso: pass --name") {
 		t.Errorf("got action %q, want a valid name and the flag", got)
 	}
@@ -63,7 +50,7 @@ func (l logWatch) Write(line []byte) (int, error) {
 // Earlier releases took every compressed file for an LXD image.
 func TestMisreadImageHasAWarning(t *testing.T) {
 	t.Parallel()
-	w, _ := setUpForVMs(t, "h1")
+	w, _ := controltest.SetUpForVMs(t, "h1")
 	w.Stop()
 	var file bytes.Buffer
 	packer := gzip.NewWriter(&file)

@@ -1,4 +1,4 @@
-package control_test
+package clusters_test
 
 import (
 	"context"
@@ -16,28 +16,6 @@ import (
 	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
-
-func workers(n int) model.ClusterResizeOperation {
-	return model.ClusterResizeOperation{NewWorkerCount: &n}
-}
-
-func resizeWithout(n int, nodes ...string) model.ClusterResizeOperation {
-	return model.ClusterResizeOperation{NewWorkerCount: &n, Nodes: nodes}
-}
-
-// listNodeNames returns the sorted names of a cluster's VMs.
-func listNodeNames(w *controltest.World, clusterID string) []string {
-	w.T.Helper()
-	vms, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: clusterID})
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	var names []string
-	for _, v := range vms {
-		names = append(names, v.Name)
-	}
-	return controltest.Sorted(names)
-}
 
 // Scaling in removes the named workers first and releases their quota. A new worker takes the first
 // free name.
@@ -64,20 +42,20 @@ func TestResizeIn(t *testing.T) {
 		}
 		return nil
 	})
-	w.Done(s.Clusters.ResizeCluster(ctx, id, resizeWithout(2, "demo-worker-0")))
+	w.Done(s.Clusters.ResizeCluster(ctx, id, controltest.ResizeWithout(2, "demo-worker-0")))
 	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
 	w.AuditHosts()
-	if got := listNodeNames(w, id); !slices.Equal(got, []string{"demo-master-0", "demo-worker-1", "demo-worker-2"}) {
+	if got := controltest.ListNodeNames(w, id); !slices.Equal(got, []string{"demo-master-0", "demo-worker-1", "demo-worker-2"}) {
 		t.Errorf("got nodes %v, want the master and workers 1 and 2", got)
 	}
-	w.Done(s.Clusters.ResizeCluster(ctx, id, workers(3)))
+	w.Done(s.Clusters.ResizeCluster(ctx, id, controltest.Workers(3)))
 	w.AuditHosts()
-	if got := listNodeNames(w, id); !slices.Equal(got, []string{"demo-master-0", "demo-worker-0", "demo-worker-1", "demo-worker-2"}) {
+	if got := controltest.ListNodeNames(w, id); !slices.Equal(got, []string{"demo-master-0", "demo-worker-0", "demo-worker-1", "demo-worker-2"}) {
 		t.Errorf("got nodes %v, want the master and workers 0 to 2", got)
 	}
-	w.Done(s.Clusters.ResizeCluster(ctx, id, workers(0)))
+	w.Done(s.Clusters.ResizeCluster(ctx, id, controltest.Workers(0)))
 	w.AuditHosts()
-	if got := listNodeNames(w, id); !slices.Equal(got, []string{"demo-master-0"}) {
+	if got := controltest.ListNodeNames(w, id); !slices.Equal(got, []string{"demo-master-0"}) {
 		t.Errorf("got nodes %v, want only the master", got)
 	}
 	w.Done(s.Clusters.DeleteCluster(ctx, id))
@@ -91,7 +69,7 @@ func TestResizeInThatFails(t *testing.T) {
 	t.Parallel()
 	for name, next := range map[string]func(model.ClusterResizeOperation) model.ClusterResizeOperation{
 		"forced":   func(op model.ClusterResizeOperation) model.ClusterResizeOperation { op.Force = true; return op },
-		"reverted": func(model.ClusterResizeOperation) model.ClusterResizeOperation { return workers(2) },
+		"reverted": func(model.ClusterResizeOperation) model.ClusterResizeOperation { return controltest.Workers(2) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			const budget = "Cannot evict pod web-1 as it would violate the pod's disruption budget web"
@@ -107,14 +85,14 @@ func TestResizeInThatFails(t *testing.T) {
 			w.SetUp(s, controltest.Memory(10), "h1")
 			ctx := context.Background()
 			id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
-			op := workers(1)
+			op := controltest.Workers(1)
 			task, err := s.Clusters.ResizeCluster(ctx, id, op)
 			controltest.Await(w, nodes.Reports, "the drain to fail", func() bool {
-				r, err := nodes.Reports.Get(w.Store, listNodes(w, id)[0].ID)
+				r, err := nodes.Reports.Get(w.Store, controltest.ListNodes(w, id)[0].ID)
 				return err == nil && slices.ContainsFunc(r.Results, func(r plan.StepResult) bool { return r.State == plan.StepFailed })
 			})
-			advanceWithHeartbeats(w, s, id, model.DefaultDrainTimeout)
-			e := failedStep(t, w.Finished(task, err))
+			controltest.AdvanceWithHeartbeats(w, s, id, model.DefaultDrainTimeout)
+			e := controltest.FailedStep(t, w.Finished(task, err))
 			if e.Code != model.CodeNodeStepFailed || e.Data["log"] != budget || e.Action == "" {
 				t.Errorf("got %+v, want NodeStepFailed with the drain log and an action", e)
 			}
@@ -126,7 +104,7 @@ func TestResizeInThatFails(t *testing.T) {
 			if err != nil || cl.State != model.ClusterReady || cl.WorkerCount != *op.NewWorkerCount || cl.ErrorReason != "" {
 				t.Errorf("got cluster %+v, %v; want READY with %d workers", cl, err, *op.NewWorkerCount)
 			}
-			if got := listNodeNames(w, id); len(got) != 1+*op.NewWorkerCount {
+			if got := controltest.ListNodeNames(w, id); len(got) != 1+*op.NewWorkerCount {
 				t.Errorf("got nodes %v, want %d", got, 1+*op.NewWorkerCount)
 			}
 		})
@@ -146,14 +124,14 @@ func TestResizeOut(t *testing.T) {
 	w.SetUp(s, controltest.Memory(10), "h1", "h2")
 	before := w.Dump()
 	id := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 1)))
-	w.Done(s.Clusters.ResizeCluster(context.Background(), id, workers(3)))
+	w.Done(s.Clusters.ResizeCluster(context.Background(), id, controltest.Workers(3)))
 	w.AuditHosts()
 	n := 4
 	w.Done(s.Clusters.ResizeCluster(context.Background(), id, model.ClusterResizeOperation{NewSlaveCount: &n}))
 	w.AuditHosts()
-	grown := describeOutcome(w)
+	grown := controltest.DescribeOutcome(w)
 	delete(grown, "task "+"RESIZE_CLUSTER")
-	checkOutcome(t, describeOutcome(reference), grown)
+	controltest.CheckOutcome(t, controltest.DescribeOutcome(reference), grown)
 
 	// Spreading takes the existing nodes into account.
 	vms, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: id})
@@ -169,7 +147,7 @@ func TestResizeOut(t *testing.T) {
 	if on["h1"] != 2 || on["h2"] != 2 {
 		t.Errorf("got workers by host %v, want 2 on each", on)
 	}
-	task := w.Finished(s.Clusters.ResizeCluster(context.Background(), id, workers(4)))
+	task := w.Finished(s.Clusters.ResizeCluster(context.Background(), id, controltest.Workers(4)))
 	if task.State != model.TaskCompleted {
 		t.Errorf("resizing to the current size: got task\n%s\nwant COMPLETED", controltest.Describe(task))
 	}
@@ -185,20 +163,20 @@ func TestResizeRefusals(t *testing.T) {
 	w.SetUp(s, controltest.Memory(5), "h1")
 	ctx := context.Background()
 	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
-	before, tasks := w.Dump(), countTasks(w)
+	before, tasks := w.Dump(), controltest.CountTasks(w)
 	for name, c := range map[string]struct {
 		id   string
 		op   model.ClusterResizeOperation
 		code model.Code
 	}{
-		"unknown":         {"nobody", workers(3), model.CodeClusterNotFound},
+		"unknown":         {"nobody", controltest.Workers(3), model.CodeClusterNotFound},
 		"without a count": {id, model.ClusterResizeOperation{}, model.CodeInvalidEntity},
-		"too many":        {id, workers(model.MaxWorkers + 1), model.CodeInvalidEntity},
-		"negative count":  {id, workers(-1), model.CodeInvalidEntity},
-		"no such worker":  {id, resizeWithout(1, "demo-worker-7"), model.CodeInvalidEntity},
-		"names a master":  {id, resizeWithout(1, "demo-master-0"), model.CodeInvalidEntity},
-		"too many names":  {id, resizeWithout(2, "demo-worker-1"), model.CodeInvalidEntity},
-		"over quota":      {id, workers(4), model.CodeQuotaError},
+		"too many":        {id, controltest.Workers(model.MaxWorkers + 1), model.CodeInvalidEntity},
+		"negative count":  {id, controltest.Workers(-1), model.CodeInvalidEntity},
+		"no such worker":  {id, controltest.ResizeWithout(1, "demo-worker-7"), model.CodeInvalidEntity},
+		"names a master":  {id, controltest.ResizeWithout(1, "demo-master-0"), model.CodeInvalidEntity},
+		"too many names":  {id, controltest.ResizeWithout(2, "demo-worker-1"), model.CodeInvalidEntity},
+		"over quota":      {id, controltest.Workers(4), model.CodeQuotaError},
 	} {
 		_, err := s.Clusters.ResizeCluster(ctx, c.id, c.op)
 		if e := model.AsError(err); err == nil || e.Code != c.code {
@@ -206,7 +184,7 @@ func TestResizeRefusals(t *testing.T) {
 		}
 	}
 	controltest.Same(t, before, w.Dump())
-	if n := countTasks(w); n != tasks {
+	if n := controltest.CountTasks(w); n != tasks {
 		t.Errorf("got %d new tasks, want 0", n-tasks)
 	}
 }
@@ -235,7 +213,7 @@ func TestConcurrentResizesAndDelete(t *testing.T) {
 	var begun []*model.Task
 	for n := range 8 {
 		wg.Go(func() {
-			task, err := s.Clusters.ResizeCluster(ctx, id, workers(2+n))
+			task, err := s.Clusters.ResizeCluster(ctx, id, controltest.Workers(2+n))
 			if err != nil {
 				if code := model.AsError(err).Code; !slices.Contains([]model.Code{model.CodeStateError, model.CodeConcurrentTask}, code) {
 					t.Error(err)
@@ -248,7 +226,7 @@ func TestConcurrentResizesAndDelete(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	begun = slices.DeleteFunc(begun, func(task *model.Task) bool { return fetch(w, store.Tasks, task.ID).State.Finished() })
+	begun = slices.DeleteFunc(begun, func(task *model.Task) bool { return controltest.Fetch(w, store.Tasks, task.ID).State.Finished() })
 	if len(begun) != 1 {
 		t.Fatalf("got %d running resizes, want 1", len(begun))
 	}
@@ -256,7 +234,7 @@ func TestConcurrentResizesAndDelete(t *testing.T) {
 	// The deletion must cancel the blocked CreateVM calls.
 	w.Done(s.Clusters.DeleteCluster(ctx, id))
 	close(hold)
-	if e := failedStep(t, w.Finished(begun[0], nil)); e.Code != model.CodeConcurrentTask {
+	if e := controltest.FailedStep(t, w.Finished(begun[0], nil)); e.Code != model.CodeConcurrentTask {
 		t.Errorf("got %+v, want ConcurrentTask", e)
 	}
 	w.AuditHosts()

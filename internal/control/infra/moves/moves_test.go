@@ -1,4 +1,4 @@
-package control_test
+package moves_test
 
 import (
 	"context"
@@ -26,20 +26,21 @@ type traveller struct {
 }
 
 func newTraveller(t *testing.T, hosts ...string) traveller {
-	w, s := setUpForVMs(t, hosts...)
+	w, s := controltest.SetUpForVMs(t, hosts...)
 	return travellerIn(t, w, s)
 }
 
 func travellerIn(t *testing.T, w *controltest.World, s *controltest.Server) traveller {
-	spec := vmSpecOn(w, "h1")
+	spec := controltest.VMSpecOn(w, "h1")
 	spec.AttachedDisks = append(spec.AttachedDisks, model.AttachedDiskCreateSpec{Name: "scratch", Flavor: "cluster-vm-disk", CapacityGB: 1})
-	vm, disk := w.Done(s.VMs.CreateVM(t.Context(), w.Project, spec)), w.Done(s.Disks.CreateDisk(t.Context(), w.Project, diskSpecOn("h1", 5)))
+	vm := w.Done(s.VMs.CreateVM(t.Context(), w.Project, spec))
+	disk := w.Done(s.Disks.CreateDisk(t.Context(), w.Project, controltest.DiskSpecOn("h1", 5)))
 	w.Done(s.VMs.AttachDisk(t.Context(), vm, model.VMDiskOperation{DiskID: disk}))
 	w.Done(s.VMs.StartVM(t.Context(), vm))
 	return traveller{w, t, s, vm, disk}
 }
 
-func (w traveller) record() *model.VM { return getVM(w.World, w.vm) }
+func (w traveller) record() *model.VM { return controltest.GetVM(w.World, w.vm) }
 
 func (w traveller) drain(host int) *model.Task {
 	w.t.Helper()
@@ -61,7 +62,8 @@ func (w traveller) runsOn(host string) {
 	}
 	found, _ := d.VM(w.t.Context(), v.Instance())
 	console, err := d.ConsoleTail(w.t.Context(), v.Instance(), 4096)
-	if v.Host != host || getDisk(w.World, w.disk).Host != host || found.Power != hypervisor.Running || strings.Count(console, "seen 1 times") != 2 {
+	if v.Host != host || controltest.GetDisk(w.World, w.disk).Host != host ||
+		found.Power != hypervisor.Running || strings.Count(console, "seen 1 times") != 2 {
 		w.t.Fatalf("got a VM on %s that is %s, with console %q (%v); want it running on %s with its data", v.Host, found.Power, console, err, host)
 	}
 }
@@ -82,7 +84,7 @@ func (w traveller) staysBecause(drain *model.Task, reason string) {
 // pauseAt drains h1, and returns when a call has taken effect. The call then hangs until it is canceled.
 func (w traveller) pauseAt(op string) *model.Task {
 	reached := make(chan struct{})
-	arm, matches := matchOnce(op, sim.After)
+	arm, matches := controltest.MatchOnce(op, sim.After)
 	arm()
 	w.SetHook(func(ctx context.Context, c sim.Call, m sim.Moment) error {
 		if matches(c, m) {
@@ -107,10 +109,10 @@ func (w traveller) failAt(op string, code model.Code, hosts ...string) {
 
 func TestEvacuationMovesStandaloneVMs(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	ctx, before := t.Context(), w.Dump()
 	v := travellerIn(t, w, s)
-	was, stopped := v.record(), w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpecOn(w, "h1")))
+	was, stopped := v.record(), w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpecOn(w, "h1")))
 	var once sync.Once
 	w.SetHook(func(_ context.Context, c sim.Call, _ sim.Moment) error {
 		if c.Op == "CopyVM" {
@@ -125,7 +127,7 @@ func TestEvacuationMovesStandaloneVMs(t *testing.T) {
 	w.Done(v.drain(0), nil)
 	v.runsOn("h2")
 	w.AuditHosts()
-	if got := getVM(w, stopped); got.Host != "h2" || got.State != model.VMStopped {
+	if got := controltest.GetVM(w, stopped); got.Host != "h2" || got.State != model.VMStopped {
 		t.Errorf("got a VM that is %s on %s, want it STOPPED on h2", got.State, got.Host)
 	}
 	specs := w.Fleet.Host("h2").Specs()
@@ -212,7 +214,7 @@ func TestMoveOutlastsAnOutageOfItsHost(t *testing.T) {
 	t.Parallel()
 	w := newTraveller(t, "h1", "h2")
 	var refusals atomic.Int32
-	arm, matches := matchOnce("ExportVM", sim.Before)
+	arm, matches := controltest.MatchOnce("ExportVM", sim.Before)
 	arm()
 	w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
 		if matches(c, m) {
@@ -243,8 +245,8 @@ func TestMoveGivesUpALostTarget(t *testing.T) {
 
 func TestDeletionInterruptsAMove(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
-	v := traveller{World: w, t: t, s: s, vm: w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpecOn(w, "h1")))}
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
+	v := traveller{World: w, t: t, s: s, vm: w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpecOn(w, "h1")))}
 	drain := v.pauseAt("CopyVM")
 	w.Done(s.VMs.DeleteVM(t.Context(), v.vm))
 	w.Done(drain, nil)
@@ -283,7 +285,7 @@ func TestVMThatCannotMoveSaysWhy(t *testing.T) {
 			return w.s.Hosts.SuspendHost(ctx, w.Hosts[1])
 		},
 		"affinities": func(ctx context.Context, w traveller) (*model.Task, error) {
-			spec := vmSpec(w.World, "standby")
+			spec := controltest.VMSpec(w.World, "standby")
 			spec.AntiAffinities = []model.LocalitySpec{{Kind: "vm", ID: w.vm}}
 			return w.s.VMs.CreateVM(ctx, w.Project, spec)
 		},
@@ -308,7 +310,7 @@ func TestMovePrefersItsZone(t *testing.T) {
 		w.Done(w.s.Hosts.SetHostZone(ctx, id, model.HostSetAvailabilityZoneOperation{AvailabilityZoneID: zone}))
 	}
 	bound := w
-	bound.vm = w.Done(w.s.VMs.CreateVM(ctx, w.Project, vmSpecOn(w.World, "h2", model.LocalitySpec{Kind: "availabilityZone", ID: zone})))
+	bound.vm = w.Done(w.s.VMs.CreateVM(ctx, w.Project, controltest.VMSpecOn(w.World, "h2", model.LocalitySpec{Kind: "availabilityZone", ID: zone})))
 	w.Done(w.drain(0), nil)
 	w.runsOn("h2")
 	bound.staysBecause(w.drain(1), "zone")

@@ -1,4 +1,4 @@
-package control_test
+package hosts_test
 
 import (
 	"bytes"
@@ -39,7 +39,7 @@ func TestHostRegistrationFails(t *testing.T) {
 			c.change(&spec)
 			w.SetHook(func(_ context.Context, call sim.Call, _ sim.Moment) error { return c.hook })
 			task := w.Finished(s.Hosts.CreateHost(ctx, spec))
-			if e := failedStep(t, task); e.Code != c.code || strings.Contains(e.Message, "secret") {
+			if e := controltest.FailedStep(t, task); e.Code != c.code || strings.Contains(e.Message, "secret") {
 				t.Errorf("got %+v, want %s without secrets", e, c.code)
 			}
 			controltest.Same(t, before, w.Dump())
@@ -58,7 +58,7 @@ func TestHostRefusals(t *testing.T) {
 	ctx := context.Background()
 	w.Host("h1", 64*controltest.GiB, nil)
 	w.Done(s.Hosts.CreateHost(ctx, controltest.HostSpec("h1")))
-	before, tasks := w.Dump(), countTasks(w)
+	before, tasks := w.Dump(), controltest.CountTasks(w)
 	for name, c := range map[string]struct {
 		change func(*model.HostCreateSpec)
 		code   model.Code
@@ -79,7 +79,7 @@ func TestHostRefusals(t *testing.T) {
 		}
 		controltest.Same(t, before, w.Dump())
 	}
-	if n := countTasks(w); n != tasks {
+	if n := controltest.CountTasks(w); n != tasks {
 		t.Errorf("got %d new tasks, want 0", n-tasks)
 	}
 }
@@ -106,7 +106,7 @@ func TestHostDeletedDuringRegistration(t *testing.T) {
 	}
 	<-inside
 	w.Done(s.Hosts.DeleteHost(context.Background(), task.Entity.ID))
-	if e := failedStep(t, w.Finished(task, nil)); e.Code != model.CodeConcurrentTask {
+	if e := controltest.FailedStep(t, w.Finished(task, nil)); e.Code != model.CodeConcurrentTask {
 		t.Errorf("got %+v, want ConcurrentTask", e)
 	}
 	w.Stop() // wait for work in flight
@@ -180,7 +180,7 @@ func TestEagerImageFollowsHosts(t *testing.T) {
 	if len(failures) != 1 {
 		t.Error("the injected failure was never triggered")
 	}
-	has := func(hosts int) bool { return imageOn(w, id, hosts, "100%") }
+	has := func(hosts int) bool { return controltest.ImageOn(w, id, hosts, "100%") }
 	controltest.Await(w, store.Images, "the image to reach 2 hosts", func() bool { return has(2) })
 	w.Host("h3", 64*controltest.GiB, nil)
 	h3 := w.Done(s.Hosts.CreateHost(ctx, controltest.HostSpec("h3")))

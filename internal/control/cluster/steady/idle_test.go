@@ -1,4 +1,4 @@
-package control_test
+package steady_test
 
 import (
 	"encoding/json"
@@ -21,8 +21,8 @@ func idleView(t testing.TB) kind.View {
 	w := controltest.New(t, func(*controltest.World) {})
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(8), "h1")
-	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, withMasters("demo", 1, 2)))
-	view, err := s.Clusters.View(getCluster(w, id))
+	id := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, controltest.WithMasters("demo", 1, 2)))
+	view, err := s.Clusters.View(controltest.GetCluster(w, id))
 	if err != nil {
 		t.Fatal(err)
 	}

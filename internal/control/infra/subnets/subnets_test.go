@@ -1,4 +1,4 @@
-package control_test
+package subnets_test
 
 import (
 	"context"
@@ -20,7 +20,7 @@ func TestSubnetRefusals(t *testing.T) {
 	ctx := context.Background()
 	w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "first", PortGroups: model.PortGroups{Names: []string{"vmnet", "lab"}},
 		CIDR: "100.65.0.0/24", RangeStart: "100.65.0.50", RangeEnd: "100.65.0.99"}))
-	before, tasks := w.Dump(), countTasks(w)
+	before, tasks := w.Dump(), controltest.CountTasks(w)
 	for name, c := range map[string]struct {
 		change   func(*model.SubnetCreateSpec)
 		wantText string
@@ -57,7 +57,7 @@ func TestSubnetRefusals(t *testing.T) {
 				t.Errorf("got message %q, want it to contain %q", e.Message, c.wantText)
 			}
 			controltest.Same(t, before, w.Dump())
-			if n := countTasks(w); n != tasks {
+			if n := controltest.CountTasks(w); n != tasks {
 				t.Errorf("got %d new tasks, want 0", n-tasks)
 			}
 		})
@@ -105,18 +105,18 @@ func TestConcurrentOverlappingSubnets(t *testing.T) {
 // stay valid. MAC addresses on DHCP subnets are unique.
 func TestHardwareAddresses(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
 	narrow := w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "narrow", PortGroups: model.PortGroups{Names: []string{"vmnet"}},
 		CIDR: "100.66.0.0/24", RangeStart: "100.66.0.7", RangeEnd: "100.66.0.7"}))
 	dhcp := w.Done(s.Subnets.CreateSubnet(ctx, model.SubnetCreateSpec{Name: "dhcp", PortGroups: model.PortGroups{Names: []string{"vmnet"}}}))
 	var seen []string
 	for i, host := range w.Hosts {
-		spec := vmSpec(w, "on-h"+strconv.Itoa(i))
+		spec := controltest.VMSpec(w, "on-h"+strconv.Itoa(i))
 		spec.Subnets = []string{narrow, dhcp, dhcp}
 		spec.Affinities = []model.LocalitySpec{{Kind: "host", ID: host}}
 		id := w.Done(s.VMs.CreateVM(ctx, w.Project, spec))
-		networks := getVM(w, id).Networks
+		networks := controltest.GetVM(w, id).Networks
 		if got := networks[0]; got.IPAddress != "100.66.0.7" || got.MACAddress != "02:50:64:42:00:07" {
 			t.Errorf("%s: got MAC %s and IP %s, want 02:50:64:42:00:07 and 100.66.0.7", spec.Name, got.MACAddress, got.IPAddress)
 		}

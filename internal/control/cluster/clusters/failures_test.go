@@ -1,4 +1,4 @@
-package control_test
+package clusters_test
 
 import (
 	"context"
@@ -20,26 +20,11 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// failedStep returns the error of the step at which a task failed.
-func failedStep(t *testing.T, task *model.Task) model.Error {
-	t.Helper()
-	if task.State != model.TaskError || task.EndTime == 0 {
-		t.Fatalf("got task\n%s\nwant it to have failed", controltest.Describe(task))
-	}
-	for _, s := range task.Steps {
-		if s.State == model.TaskError && len(s.Errors) == 1 {
-			return s.Errors[0]
-		}
-	}
-	t.Fatalf("got task\n%s\nwant a failed step with one error", controltest.Describe(task))
-	return model.Error{}
-}
-
 // deleteFailedCluster checks that a cluster failed for the given reason, and that deleting it frees
 // all its resources.
 func deleteFailedCluster(w *controltest.World, s *controltest.Server, before map[string]string, clusterID string, reason string) {
 	w.T.Helper()
-	cl := getCluster(w, clusterID)
+	cl := controltest.GetCluster(w, clusterID)
 	if cl.State != model.ClusterRecoverableError || !strings.Contains(cl.ErrorReason, reason) {
 		w.T.Errorf("got cluster state %s with reason %q, want RECOVERABLE_ERROR with %q", cl.State, cl.ErrorReason, reason)
 	}
@@ -70,7 +55,7 @@ func TestNodeThatNeverReports(t *testing.T) {
 	}
 	var silent *model.VM
 	controltest.Await(w, store.VMs, "the silent node to start", func() bool {
-		for _, v := range listNodes(w, task.Entity.ID) {
+		for _, v := range controltest.ListNodes(w, task.Entity.ID) {
 			if v.Name == "demo-worker-1" {
 				silent = v
 			}
@@ -79,7 +64,7 @@ func TestNodeThatNeverReports(t *testing.T) {
 	})
 	controltest.Await(w, nodes.Reports, "the other nodes to finish their plans", func() bool {
 		done := 0
-		for _, v := range listNodes(w, task.Entity.ID) {
+		for _, v := range controltest.ListNodes(w, task.Entity.ID) {
 			p, err1 := nodes.Plans.Get(w.Store, v.ID)
 			r, err2 := nodes.Reports.Get(w.Store, v.ID)
 			// Only a complete plan checks the cluster's DNS.
@@ -91,14 +76,14 @@ func TestNodeThatNeverReports(t *testing.T) {
 	})
 	w.Fleet.Host(silent.Host).WriteConsole(silent.ID, strings.Repeat("boot\n", 2000)+"Kernel panic - not syncing: \xff no init found\n")
 	w.Clock.Advance(4 * time.Minute)
-	touchCluster(w, task.Entity.ID)
+	controltest.TouchCluster(w, task.Entity.ID)
 	if now, err := store.Tasks.Get(w.Store, task.ID); err != nil || now.State.Finished() {
 		t.Fatalf("the task finished before the node's deadline, or cannot be read: %v", err)
 	}
 	w.Clock.Advance(2 * time.Minute)
-	touchCluster(w, task.Entity.ID)
+	controltest.TouchCluster(w, task.Entity.ID)
 
-	e := failedStep(t, w.Finished(task, nil))
+	e := controltest.FailedStep(t, w.Finished(task, nil))
 	if e.Code != model.CodeNodeNotReporting || !strings.Contains(e.Message, "demo-worker-1") || e.Data["node"] != "demo-worker-1" || e.Action == "" {
 		t.Errorf("got %+v, want NodeNotReporting for demo-worker-1 with an action", e)
 	}
@@ -106,19 +91,6 @@ func TestNodeThatNeverReports(t *testing.T) {
 		t.Errorf("got a log of %d bytes ending in %q, want the console's last %d bytes", len(log), log[max(0, len(log)-60):], clusters.ConsoleTail)
 	}
 	deleteFailedCluster(w, s, before, task.Entity.ID, "demo-worker-1")
-}
-
-// touchCluster modifies a cluster to trigger its reconciliation.
-func touchCluster(w *controltest.World, clusterID string) {
-	w.T.Helper()
-	w.Update(func(tx *store.Tx) error {
-		c, err := store.Clusters.Get(tx, clusterID)
-		if err != nil {
-			return err
-		}
-		c.Tags = append(c.Tags, "touched")
-		return store.Clusters.Put(tx, c)
-	})
 }
 
 // A silent node fails the task even if its console log is unavailable.
@@ -133,11 +105,11 @@ func TestSilentNodeOnSilentHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	controltest.Await(w, store.VMs, "the VM to start", func() bool { return listNodes(w, task.Entity.ID)[0].State == model.VMStarted })
+	controltest.Await(w, store.VMs, "the VM to start", func() bool { return controltest.ListNodes(w, task.Entity.ID)[0].State == model.VMStarted })
 	w.Fleet.Host("h1").SetDown(true)
 	w.Clock.Advance(6 * time.Minute)
-	touchCluster(w, task.Entity.ID)
-	e := failedStep(t, w.Finished(task, nil))
+	controltest.TouchCluster(w, task.Entity.ID)
+	e := controltest.FailedStep(t, w.Finished(task, nil))
 	if _, ok := e.Data["log"]; e.Code != model.CodeNodeNotReporting || ok {
 		t.Errorf("got %+v, want NodeNotReporting without a log", e)
 	}
@@ -157,7 +129,7 @@ func TestStepThatFails(t *testing.T) {
 	w.SetUp(s, controltest.Memory(10), "h1", "h2")
 	before := w.Dump()
 	task := w.Finished(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 2)))
-	e := failedStep(t, task)
+	e := controltest.FailedStep(t, task)
 	if e.Code != model.CodeNodeStepFailed || e.Data["log"] != "etcd: no space left on device" || e.Data["node"] != "demo-master-0" ||
 		!strings.Contains(e.Message, "exit status 1") || e.Action == "" {
 		t.Errorf("got %+v, want NodeStepFailed for demo-master-0 with the cause, the log and an action", e)
@@ -220,7 +192,7 @@ func TestVMCreationFails(t *testing.T) {
 			}
 			w.Clock.Advance(c.advance)
 			ended := w.Finished(task, nil)
-			e := failedStep(t, ended)
+			e := controltest.FailedStep(t, ended)
 			if e.Code != c.code || !strings.Contains(e.Message, "on host h") || strings.Contains(e.Message, "secret") {
 				t.Errorf("got %+v, want %s naming the host, without driver details", e, c.code)
 			}
@@ -249,7 +221,7 @@ func TestDeleteWhileCreating(t *testing.T) {
 	w.Done(s.Clusters.DeleteCluster(context.Background(), task.Entity.ID))
 	w.AuditHosts()
 	controltest.Same(t, before, w.Dump())
-	if e := failedStep(t, w.Finished(task, nil)); e.Code != model.CodeConcurrentTask {
+	if e := controltest.FailedStep(t, w.Finished(task, nil)); e.Code != model.CodeConcurrentTask {
 		t.Errorf("got %+v, want ConcurrentTask", e)
 	}
 }
@@ -297,7 +269,7 @@ func TestCreateOnDeadHost(t *testing.T) {
 		return err == nil && !h.Answers()
 	})
 	controltest.Await(w, store.VMs, "the VMs on h2 to start", func() bool {
-		for _, v := range listNodes(w, id) {
+		for _, v := range controltest.ListNodes(w, id) {
 			if v.Host == "h2" && v.State != model.VMStarted {
 				return false
 			}
@@ -305,11 +277,11 @@ func TestCreateOnDeadHost(t *testing.T) {
 		return true
 	})
 	w.Clock.Advance(vms.StrandedAfter)
-	touchCluster(w, id)
+	controltest.TouchCluster(w, id)
 	// The VMs that may exist on h1 must become orphans before the task can finish.
 	controltest.Await(w, store.VMs, "the VM deletions on h1 to fail", func() bool {
 		old, tried := 0, 0
-		for _, v := range listNodes(w, id) {
+		for _, v := range controltest.ListNodes(w, id) {
 			if v.Host == "h1" {
 				if old++; model.ConditionOf(v.Conditions, hosts.ConditionDeleted).Time != 0 {
 					tried++
@@ -320,7 +292,7 @@ func TestCreateOnDeadHost(t *testing.T) {
 	})
 	w.Clock.Advance(hosts.OrphanAfter)
 	w.Done(task, nil)
-	for _, v := range listNodes(w, id) {
+	for _, v := range controltest.ListNodes(w, id) {
 		if v.Host != "h2" {
 			t.Errorf("%s: got host %s, want h2", v.Name, v.Host)
 		}

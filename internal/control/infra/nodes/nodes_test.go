@@ -1,4 +1,4 @@
-package control_test
+package nodes_test
 
 import (
 	"bytes"
@@ -10,29 +10,9 @@ import (
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/model"
-	"github.com/pleiad/pleiad/internal/node/bootstrap"
 	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
-
-// startSilentNode creates a cluster whose only node never calls the controller, and returns the node's
-// bootstrap data.
-func startSilentNode(t *testing.T) (*controltest.World, *controltest.Server, bootstrap.Bootstrap) {
-	t.Helper()
-	booted := make(chan bootstrap.Bootstrap, 1)
-	w := controltest.New(t, func(w *controltest.World) {
-		w.Nodes.Boot = func(ctx context.Context, b bootstrap.Bootstrap) {
-			booted <- b
-			<-ctx.Done()
-		}
-	})
-	s := w.Start()
-	w.SetUp(s, controltest.Memory(10), "h1")
-	if _, err := s.Clusters.CreateCluster(context.Background(), w.Project, controltest.ClusterSpec("demo", 0)); err != nil {
-		t.Fatal(err)
-	}
-	return w, s, <-booted
-}
 
 func newCSR(t *testing.T) []byte {
 	t.Helper()
@@ -45,7 +25,7 @@ func newCSR(t *testing.T) []byte {
 
 func TestTokensOfNodesEndWithTheCA(t *testing.T) {
 	t.Parallel()
-	w, s, boot := startSilentNode(t)
+	w, s, boot := controltest.StartSilentNode(t)
 	csr := newCSR(t)
 	w.Done(s.Authority.StartRotation(t.Context()))
 	if _, _, err := s.Register(t.Context(), boot.Token, csr); err != nil {
@@ -58,7 +38,7 @@ func TestTokensOfNodesEndWithTheCA(t *testing.T) {
 
 func TestRegister(t *testing.T) {
 	t.Parallel()
-	w, s, boot := startSilentNode(t)
+	w, s, boot := controltest.StartSilentNode(t)
 	ctx := context.Background()
 	csr := newCSR(t)
 
@@ -132,7 +112,7 @@ func TestRegister(t *testing.T) {
 
 func TestNodeCallsDuringVMDeletion(t *testing.T) {
 	t.Parallel()
-	w, s, boot := startSilentNode(t)
+	w, s, boot := controltest.StartSilentNode(t)
 	ctx := context.Background()
 	csr := newCSR(t)
 	if _, _, err := s.Register(ctx, boot.Token, csr); err != nil {
@@ -173,7 +153,7 @@ func TestNodeCallsDuringVMDeletion(t *testing.T) {
 // Plan blocks until the node's plan differs from the one it already has.
 func TestPlanIsPolled(t *testing.T) {
 	t.Parallel()
-	w, s, boot := startSilentNode(t)
+	w, s, boot := controltest.StartSilentNode(t)
 	ctx := context.Background()
 	p, err := s.Plan(ctx, boot.NodeID, "", controltest.Timeout)
 	if err != nil || p == nil || p.NodeID != boot.NodeID {

@@ -1,15 +1,11 @@
-package control_test
+package clusters_test
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
-	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/controltest"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
 	"github.com/pleiad/pleiad/internal/model"
@@ -26,7 +22,7 @@ func TestClusterCreateAndDelete(t *testing.T) {
 
 	created := w.Finished(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 2)))
 	checkTask(t, created, append([]string{"RESERVE_RESOURCE", "CREATE_VM"}, kubernetes.Kind{}.Steps(&model.Cluster{})...))
-	cl := getCluster(w, created.Entity.ID)
+	cl := controltest.GetCluster(w, created.Entity.ID)
 	if cl.State != model.ClusterReady || cl.TaskID != "" || cl.ErrorReason != "" || cl.Endpoint == "" ||
 		cl.ExtendedProperties["cluster_version"] != controltest.Version {
 		t.Errorf("got cluster %+v, want READY with an endpoint and version, and no task or error", cl)
@@ -43,7 +39,7 @@ func TestClusterCreateAndDelete(t *testing.T) {
 		}
 	}
 	workers := map[string]int{}
-	for _, v := range listNodes(w, cl.ID) {
+	for _, v := range controltest.ListNodes(w, cl.ID) {
 		if v.State != model.VMStarted {
 			t.Errorf("VM %s: got %s, want STARTED", v.Name, v.State)
 		}
@@ -95,88 +91,6 @@ func checkTask(t *testing.T, task *model.Task, steps []string) {
 	}
 }
 
-func getCluster(w *controltest.World, id string) *model.Cluster {
-	w.T.Helper()
-	c, err := store.Clusters.Get(w.Store, id)
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	return c
-}
-
-func listNodes(w *controltest.World, clusterID string) []*model.VM {
-	w.T.Helper()
-	vms, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: clusterID})
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	return vms
-}
-
-// describeOutcome summarizes the store without IDs and times, so that runs can be compared.
-func describeOutcome(w *controltest.World) map[string]string {
-	w.T.Helper()
-	out := map[string]string{"unfinished tasks": w.Unfinished()}
-	tasks, _, err := store.Tasks.List(w.Store, store.Query{Index: "projectId", Value: w.Project})
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	for _, t := range tasks {
-		steps := ""
-		for _, s := range t.Steps {
-			steps += fmt.Sprintf(" %s=%s", s.Operation, s.State)
-		}
-		out["task "+t.Operation] += string(t.State) + steps
-	}
-	clusters, _, err := store.Clusters.List(w.Store, store.Query{})
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	for _, c := range clusters {
-		out["cluster "+c.Name] += fmt.Sprint(c.State, " task ", c.TaskID)
-		for _, cond := range c.Conditions {
-			out["cluster "+c.Name] += " " + cond.Type + "=" + cond.Status
-		}
-		for _, v := range listNodes(w, c.ID) {
-			out["vm "+v.Name] += string(v.State)
-		}
-	}
-	vms, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: ""})
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	for _, v := range vms {
-		out["vm "+v.Name] += fmt.Sprint(v.State, " task ", v.TaskID)
-	}
-	disks, _, err := store.Disks.List(w.Store, store.Query{})
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	for _, d := range disks {
-		out["disk "+d.Name] += fmt.Sprint(d.State, " on ", d.Host, " ", len(d.VMs), d.Moving, d.Left)
-	}
-	used := model.Capacity{}
-	for _, h := range w.Hosts {
-		u, err := ledger.HostUsages.Get(w.Store, h)
-		if err != nil {
-			w.T.Fatal(err)
-		}
-		used = used.Add(u.Used)
-	}
-	out["hosts"] = fmt.Sprintf("%+v", used)
-	for name, ids := range controltest.Records(w, w.Store) {
-		out[name] = fmt.Sprint(len(ids))
-	}
-	return out
-}
-
-func checkOutcome(t *testing.T, want, got map[string]string) {
-	t.Helper()
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("the outcome differs from the reference run (-want +got):\n%s", diff)
-	}
-}
-
 // A request can choose the API's floating address with EndpointIP or Photon's master_ip. Deleting the
 // cluster frees the address.
 func TestEndpointAddress(t *testing.T) {
@@ -203,7 +117,7 @@ func TestEndpointAddress(t *testing.T) {
 		}
 	}
 	first := w.Done(s.Clusters.CreateCluster(ctx, w.Project, with("first", "100.64.9.9")))
-	if cl := getCluster(w, first); cl.Endpoint != "https://100.64.9.9:6443" {
+	if cl := controltest.GetCluster(w, first); cl.Endpoint != "https://100.64.9.9:6443" {
 		t.Errorf("got endpoint %s, want https://100.64.9.9:6443", cl.Endpoint)
 	}
 	photon := controltest.ClusterSpec("second", 0)
@@ -212,11 +126,11 @@ func TestEndpointAddress(t *testing.T) {
 	if e := controltest.Refused(t, err, model.CodeInsufficientCapacity); !strings.Contains(e.Message, "100.64.9.9 of subnet net is taken") {
 		t.Errorf("got %v, want it to say that the address is taken", e)
 	}
-	_, err = s.Clusters.CreateCluster(ctx, w.Project, with("second", listNodes(w, first)[0].Networks[0].IPAddress))
+	_, err = s.Clusters.CreateCluster(ctx, w.Project, with("second", controltest.ListNodes(w, first)[0].Networks[0].IPAddress))
 	controltest.Refused(t, err, model.CodeInsufficientCapacity)
 	w.Done(s.Clusters.DeleteCluster(ctx, first))
 	second := w.Done(s.Clusters.CreateCluster(ctx, w.Project, photon))
-	if cl := getCluster(w, second); cl.Endpoint != "https://100.64.9.9:6443" {
+	if cl := controltest.GetCluster(w, second); cl.Endpoint != "https://100.64.9.9:6443" {
 		t.Errorf("got endpoint %s, want https://100.64.9.9:6443", cl.Endpoint)
 	}
 	w.AuditHosts()

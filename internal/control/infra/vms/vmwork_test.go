@@ -1,4 +1,4 @@
-package control_test
+package vms_test
 
 import (
 	"context"
@@ -20,57 +20,17 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// setUpForVMs returns a running world that also has a persistent disk flavor.
-func setUpForVMs(t *testing.T, hosts ...string) (*controltest.World, *controltest.Server) {
-	t.Helper()
-	w := controltest.New(t, nil)
-	s := w.Start()
-	w.SetUp(s, controltest.Memory(100), hosts...)
-	w.Done(s.Tenancy.CreateFlavor(context.Background(), persistentFlavor))
-	return w, s
-}
-
-var persistentFlavor = model.FlavorCreateSpec{Name: "ssd", Kind: model.FlavorPersistentDisk,
-	Cost: []model.QuotaLineItem{{Key: "persistent-disk.cost", Value: 1, Unit: model.UnitCount}}}
-
-func vmSpec(w *controltest.World, name string) model.VMCreateSpec {
-	return model.VMCreateSpec{Name: name, Flavor: "cluster-other-vm", SourceImageID: w.Image,
-		AttachedDisks: []model.AttachedDiskCreateSpec{{Name: "root", Kind: model.FlavorEphemeralDisk, Flavor: "cluster-vm-disk", BootDisk: true}}}
-}
-
-func diskSpec(name string, gb int) model.DiskCreateSpec {
-	return model.DiskCreateSpec{Name: name, Kind: model.FlavorPersistentDisk, Flavor: "ssd", CapacityGB: gb}
-}
-
-func getVM(w *controltest.World, id string) *model.VM {
-	w.T.Helper()
-	v, err := store.VMs.Get(w.Store, id)
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	return v
-}
-
-func getDisk(w *controltest.World, id string) *model.Disk {
-	w.T.Helper()
-	d, err := store.Disks.Get(w.Store, id)
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	return d
-}
-
 func TestVM(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	ctx := context.Background()
 	before := w.Dump()
-	spec := vmSpec(w, "box")
+	spec := controltest.VMSpec(w, "box")
 	spec.Tags, spec.Environment = []string{"blue"}, map[string]string{"GREETING": "hello"}
 	spec.UserData = "#cloud-config\n"
 	spec.AttachedDisks = append(spec.AttachedDisks, model.AttachedDiskCreateSpec{Name: "scratch", Kind: model.FlavorEphemeralDisk, Flavor: "cluster-vm-disk", CapacityGB: 5})
 	id := w.Done(s.VMs.CreateVM(ctx, w.Project, spec))
-	v := getVM(w, id)
+	v := controltest.GetVM(w, id)
 	if v.State != model.VMStopped || v.TaskID != "" || !slices.Contains(v.Tags, "blue") || v.Networks[0].IPAddress == "" || v.Reserved.Disk != 13*controltest.GiB {
 		t.Errorf("got new VM %+v, want STOPPED with tag blue, an address and 13 GiB of disk", v)
 	}
@@ -88,7 +48,7 @@ func TestVM(t *testing.T) {
 		{s.VMs.SuspendVM, model.VMSuspended}, {s.VMs.StopVM, model.VMStopped}, {s.VMs.StartVM, model.VMStarted},
 	} {
 		w.Done(step.do(ctx, id))
-		if v := getVM(w, id); v.State != step.state || v.TaskID != "" {
+		if v := controltest.GetVM(w, id); v.State != step.state || v.TaskID != "" {
 			t.Errorf("got state %s, want %s and no task", v.State, step.state)
 		}
 	}
@@ -100,7 +60,7 @@ func TestVM(t *testing.T) {
 	w.Done(s.VMs.SetMetadata(ctx, id, model.VMMetadata{Metadata: map[string]string{"k": "v"}}))
 	w.Done(s.VMs.AddTag(ctx, id, model.Tag{Value: "green"}))
 	w.Done(s.VMs.AddTag(ctx, id, model.Tag{Value: "green"}))
-	if v := getVM(w, id); v.Metadata["k"] != "v" || !slices.Equal(v.Tags, []string{"blue", "green"}) {
+	if v := controltest.GetVM(w, id); v.Metadata["k"] != "v" || !slices.Equal(v.Tags, []string{"blue", "green"}) {
 		t.Errorf("got metadata %v and tags %v, want k=v and [blue green]", v.Metadata, v.Tags)
 	}
 	task, failure := s.VMs.VMNetworks(ctx, id)
@@ -125,7 +85,7 @@ func TestVM(t *testing.T) {
 		}
 	}
 
-	if e := failedStep(t, w.Finished(s.VMs.DeleteVM(ctx, id))); e.Code != model.CodeInvalidVMState {
+	if e := controltest.FailedStep(t, w.Finished(s.VMs.DeleteVM(ctx, id))); e.Code != model.CodeInvalidVMState {
 		t.Errorf("deleting a running VM: got %v, want InvalidVMState", &e)
 	}
 	w.Done(s.VMs.StopVM(ctx, id))
@@ -155,8 +115,8 @@ func connections(t *testing.T, task *model.Task) []map[string]any {
 
 func TestCreatingAVMWarnsOfItsUserData(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
-	spec := vmSpec(w, "box")
+	w, s := controltest.SetUpForVMs(t, "h1")
+	spec := controltest.VMSpec(w, "box")
 	spec.UserData = "#cloud-config\nusers:\n\t- name: secret\n"
 	task, err := s.VMs.CreateVM(t.Context(), w.Project, spec)
 	w.Done(task, err)
@@ -171,14 +131,14 @@ func TestCreatingAVMWarnsOfItsUserData(t *testing.T) {
 
 func TestTaskShowsWhyAVMIsNotCreatedYet(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
 		if c.Op == "CreateVM" && m == sim.Before {
 			return model.Errorf(model.CodeHypervisorError, "the pool is busy")
 		}
 		return nil
 	})
-	task, err := s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box"))
+	task, err := s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "box"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,27 +154,27 @@ func TestTaskShowsWhyAVMIsNotCreatedYet(t *testing.T) {
 
 func TestVMRefusals(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1", "h2")
+	w, s := controltest.SetUpForVMs(t, "h1", "h2")
 	ctx := context.Background()
-	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, diskSpec("data", 1)))
-	other := diskSpec("other", 1)
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("data", 1)))
+	other := controltest.DiskSpec("other", 1)
 	elsewhere := "h1"
-	if getDisk(w, disk).Host == "h1" {
+	if controltest.GetDisk(w, disk).Host == "h1" {
 		elsewhere = "h2"
 	}
 	other.Affinities = []model.LocalitySpec{{Kind: "host", ID: elsewhere}}
 	far := w.Done(s.Disks.CreateDisk(ctx, w.Project, other))
-	if getDisk(w, far).Host != elsewhere {
-		t.Fatalf("got a disk on %s, want %s", getDisk(w, far).Host, elsewhere)
+	if controltest.GetDisk(w, far).Host != elsewhere {
+		t.Fatalf("got a disk on %s, want %s", controltest.GetDisk(w, far).Host, elsewhere)
 	}
-	resident := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "resident")))
+	resident := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "resident")))
 	cluster := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 0)))
 	nodes, _, err := store.VMs.List(w.Store, store.Query{Index: "clusterId", Value: cluster})
 	if err != nil {
 		t.Fatal(err)
 	}
 	before := w.Dump()
-	boot := vmSpec(w, "x").AttachedDisks[0]
+	boot := controltest.VMSpec(w, "x").AttachedDisks[0]
 	for name, tt := range map[string]struct {
 		change   func(*model.VMCreateSpec)
 		code     model.Code
@@ -250,12 +210,13 @@ func TestVMRefusals(t *testing.T) {
 			v.AntiAffinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}, {Kind: "host", ID: "h2"}}
 		}, model.CodeUnfulfillableAffinities, ""},
 		"conflicting affinities": {func(v *model.VMCreateSpec) {
-			v.Affinities, v.AntiAffinities = []model.LocalitySpec{{Kind: "host", ID: getVM(w, resident).Host}}, []model.LocalitySpec{{Kind: "vm", ID: resident}}
+			v.Affinities = []model.LocalitySpec{{Kind: "host", ID: controltest.GetVM(w, resident).Host}}
+			v.AntiAffinities = []model.LocalitySpec{{Kind: "vm", ID: resident}}
 		}, model.CodeUnfulfillableAffinities, ""},
 		"anti-affinity to a disk": {func(v *model.VMCreateSpec) { v.AntiAffinities = []model.LocalitySpec{{Kind: "disk", ID: disk}} }, model.CodeInvalidEntity, "antiAffinities[0].kind"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			spec := vmSpec(w, "x")
+			spec := controltest.VMSpec(w, "x")
 			tt.change(&spec)
 			_, err := s.VMs.CreateVM(ctx, w.Project, spec)
 			if e := controltest.Refused(t, err, tt.code); !strings.Contains(e.Message, tt.wantText) {
@@ -267,23 +228,27 @@ func TestVMRefusals(t *testing.T) {
 		do   func() (*model.Task, error)
 		code model.Code
 	}{
-		"VM with unknown flavor": {func() (*model.Task, error) { return s.VMs.CreateVM(ctx, w.Project, withFlavor(vmSpec(w, "x"), "huge")) }, model.CodeFlavorNotFound},
-		"stop a cluster node":    {func() (*model.Task, error) { return s.VMs.StopVM(ctx, nodes[0].ID) }, model.CodeInvalidOperation},
-		"delete a cluster node":  {func() (*model.Task, error) { return s.VMs.DeleteVM(ctx, nodes[0].ID) }, model.CodeInvalidOperation},
-		"start unknown VM":       {func() (*model.Task, error) { return s.VMs.StartVM(ctx, "x") }, model.CodeVMNotFound},
+		"VM with unknown flavor": {func() (*model.Task, error) {
+			return s.VMs.CreateVM(ctx, w.Project, withFlavor(controltest.VMSpec(w, "x"), "huge"))
+		}, model.CodeFlavorNotFound},
+		"stop a cluster node":   {func() (*model.Task, error) { return s.VMs.StopVM(ctx, nodes[0].ID) }, model.CodeInvalidOperation},
+		"delete a cluster node": {func() (*model.Task, error) { return s.VMs.DeleteVM(ctx, nodes[0].ID) }, model.CodeInvalidOperation},
+		"start unknown VM":      {func() (*model.Task, error) { return s.VMs.StartVM(ctx, "x") }, model.CodeVMNotFound},
 		"attach unknown disk": {func() (*model.Task, error) {
 			return s.VMs.AttachDisk(ctx, resident, model.VMDiskOperation{DiskID: "x"})
 		}, model.CodeDiskNotFound},
 		"invalid mount path": {func() (*model.Task, error) {
 			return s.VMs.AttachDisk(ctx, resident, localDiskOp(w, resident, disk, far, "../etc"))
 		}, model.CodeInvalidEntity},
-		"invalid disk name": {func() (*model.Task, error) { return s.Disks.CreateDisk(ctx, w.Project, diskSpec("1", 1)) }, model.CodeInvalidEntity},
+		"invalid disk name": {func() (*model.Task, error) { return s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("1", 1)) }, model.CodeInvalidEntity},
 		"disk with unknown flavor": {func() (*model.Task, error) {
-			d := diskSpec("d", 1)
+			d := controltest.DiskSpec("d", 1)
 			d.Flavor = "x"
 			return s.Disks.CreateDisk(ctx, w.Project, d)
 		}, model.CodeFlavorNotFound},
-		"disk too large":      {func() (*model.Task, error) { return s.Disks.CreateDisk(ctx, w.Project, diskSpec("d", 1<<22)) }, model.CodeNotEnoughDatastore},
+		"disk too large": {func() (*model.Task, error) {
+			return s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("d", 1<<22))
+		}, model.CodeNotEnoughDatastore},
 		"resume a stopped VM": {func() (*model.Task, error) { return s.VMs.ResumeVM(ctx, resident) }, model.CodeStateError},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -302,7 +267,7 @@ func withFlavor(v model.VMCreateSpec, flavor string) model.VMCreateSpec {
 
 // remoteDiskOp returns an operation on whichever of two disks is not on the VM's host.
 func remoteDiskOp(w *controltest.World, vm, a, b string) model.VMDiskOperation {
-	if getDisk(w, a).HostID == getVM(w, vm).HostID {
+	if controltest.GetDisk(w, a).HostID == controltest.GetVM(w, vm).HostID {
 		return model.VMDiskOperation{DiskID: b}
 	}
 	return model.VMDiskOperation{DiskID: a}
@@ -320,11 +285,11 @@ func localDiskOp(w *controltest.World, vm, a, b, path string) model.VMDiskOperat
 // On an unreachable host, operations fail at their deadline, and deletions complete and leave orphans.
 func TestVMOnSilentHost(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	ctx := context.Background()
 	before := w.Dump()
-	id := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "box")))
-	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, diskSpec("data", 1)))
+	id := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "box")))
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("data", 1)))
 	w.Done(s.VMs.AttachDisk(ctx, id, model.VMDiskOperation{DiskID: disk}))
 	w.Done(s.VMs.StartVM(ctx, id))
 	w.Fleet.Host("h1").SetDown(true)
@@ -339,15 +304,16 @@ func TestVMOnSilentHost(t *testing.T) {
 		return !h.Answers()
 	})
 	w.Clock.Advance(2 * vms.WorkDeadline)
-	if e := failedStep(t, w.Finished(task, nil)); e.Code != model.CodeHostUnreachable || getVM(w, id).State != model.VMStarted {
-		t.Errorf("got error %v and state %s, want HostUnreachable and STARTED", &e, getVM(w, id).State)
+	if e := controltest.FailedStep(t, w.Finished(task, nil)); e.Code != model.CodeHostUnreachable ||
+		controltest.GetVM(w, id).State != model.VMStarted {
+		t.Errorf("got error %v and state %s, want HostUnreachable and STARTED", &e, controltest.GetVM(w, id).State)
 	}
 	gone, err := s.VMs.DeleteVM(ctx, id)
 	if err != nil {
 		t.Fatal(err)
 	}
 	controltest.Await(w, store.VMs, "the VM deletion to fail", func() bool {
-		return model.ConditionOf(getVM(w, id).Conditions, hosts.ConditionDeleted).Status == "False"
+		return model.ConditionOf(controltest.GetVM(w, id).Conditions, hosts.ConditionDeleted).Status == "False"
 	})
 	w.Clock.Advance(2 * hosts.OrphanAfter)
 	w.Done(gone, nil)
@@ -356,7 +322,7 @@ func TestVMOnSilentHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	controltest.Await(w, store.Disks, "the disk deletion to fail", func() bool {
-		return model.ConditionOf(getDisk(w, disk).Conditions, hosts.ConditionDeleted).Status == "False"
+		return model.ConditionOf(controltest.GetDisk(w, disk).Conditions, hosts.ConditionDeleted).Status == "False"
 	})
 	w.Clock.Advance(2 * hosts.OrphanAfter)
 	w.Done(goneDisk, nil)
@@ -373,12 +339,12 @@ func TestVMOnSilentHost(t *testing.T) {
 // A VM that was removed directly on its host can be deleted after it is stopped or marked missing.
 func TestVMRemovedByHand(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	ctx := context.Background()
 	before := w.Dump()
-	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, diskSpec("data", 1)))
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("data", 1)))
 	for _, stop := range []bool{true, false} {
-		id := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "box")))
+		id := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "box")))
 		w.Done(s.VMs.AttachDisk(ctx, id, model.VMDiskOperation{DiskID: disk}))
 		w.Done(s.VMs.StartVM(ctx, id))
 		w.Fleet.Host("h1").Remove(id)
@@ -387,7 +353,9 @@ func TestVMRemovedByHand(t *testing.T) {
 			w.Done(s.VMs.DetachDisk(ctx, id, model.VMDiskOperation{DiskID: disk}))
 		} else {
 			w.Done(s.Hosts.SyncHost(ctx, w.Hosts[0]))
-			controltest.Await(w, store.VMs, "the VM to be marked missing", func() bool { return model.ConditionOf(getVM(w, id).Conditions, vms.ConditionPresent).Status == "False" })
+			controltest.Await(w, store.VMs, "the VM to be marked missing", func() bool {
+				return model.ConditionOf(controltest.GetVM(w, id).Conditions, vms.ConditionPresent).Status == "False"
+			})
 		}
 		w.Done(s.VMs.DeleteVM(ctx, id))
 	}
@@ -400,9 +368,9 @@ func TestVMRemovedByHand(t *testing.T) {
 // the restart fails, the VM is marked STOPPED.
 func TestVMRestartsAfterPowerLoss(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	ctx := context.Background()
-	id := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "box")))
+	id := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "box")))
 	w.Done(s.VMs.StartVM(ctx, id))
 	starts, proceed := make(chan bool), make(chan error)
 	w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
@@ -426,7 +394,7 @@ func TestVMRestartsAfterPowerLoss(t *testing.T) {
 	}
 	off()
 	proceed <- model.Errorf(model.CodeHypervisorError, "no memory is left")
-	controltest.Await(w, store.VMs, "the VM to be marked STOPPED", func() bool { return getVM(w, id).State == model.VMStopped })
+	controltest.Await(w, store.VMs, "the VM to be marked STOPPED", func() bool { return controltest.GetVM(w, id).State == model.VMStopped })
 	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
 	w.Done(s.VMs.DeleteVM(ctx, id))
 }
@@ -435,7 +403,7 @@ func TestVMRestartsAfterPowerLoss(t *testing.T) {
 // period.
 func TestVMLostResponses(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	ctx := context.Background()
 	var lost sync.Map
 	w.SetHook(func(_ context.Context, c sim.Call, m sim.Moment) error {
@@ -447,8 +415,8 @@ func TestVMLostResponses(t *testing.T) {
 		}
 		return nil
 	})
-	id := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "box")))
-	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, diskSpec("data", 1)))
+	id := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "box")))
+	disk := w.Done(s.Disks.CreateDisk(ctx, w.Project, controltest.DiskSpec("data", 1)))
 	for _, do := range []func(context.Context, string) (*model.Task, error){s.VMs.StartVM, s.VMs.SuspendVM, s.VMs.ResumeVM, s.VMs.RestartVM} {
 		w.Done(do(ctx, id))
 	}
@@ -471,12 +439,12 @@ func TestVMLostResponses(t *testing.T) {
 	}
 	stepper := w.Step()
 	stepper.Check(w.Hosts[0])
-	if o := listOrphans(w); len(o) != 1 || o[0].ID != stray.ID {
+	if o := controltest.ListOrphans(w); len(o) != 1 || o[0].ID != stray.ID {
 		t.Errorf("got orphans %+v, want only the stray disk", o)
 	}
 	w.Clock.Advance(orphans.Grace)
 	stepper.Check(w.Hosts[0])
-	if o := listOrphans(w); len(o) != 0 {
+	if o := controltest.ListOrphans(w); len(o) != 0 {
 		t.Errorf("got orphans %+v, want none", o)
 	}
 	w.AuditHosts()

@@ -1,4 +1,4 @@
-package control_test
+package clusters_test
 
 import (
 	"context"
@@ -14,17 +14,6 @@ import (
 	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
 )
-
-// withEtcd returns the spec of a cluster with one worker and dedicated etcd nodes.
-func withEtcd(name string, nodes int) model.ClusterCreateSpec {
-	spec := controltest.ClusterSpec(name, 1)
-	spec.EtcdCount = nodes
-	return spec
-}
-
-func etcdNodes(n int) model.ClusterResizeOperation {
-	return model.ClusterResizeOperation{NewEtcdCount: &n}
-}
 
 // Clusters can use another cluster's etcd. Deleting such a cluster removes its data from etcd, and the
 // provider can only be deleted last.
@@ -50,7 +39,7 @@ func TestSharedEtcd(t *testing.T) {
 	w.SetUp(s, controltest.Memory(20), "h1", "h2")
 	ctx := context.Background()
 	before := w.Dump()
-	lender := w.Done(s.Clusters.CreateCluster(ctx, w.Project, withEtcd("lender", 3)))
+	lender := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.WithEtcd("lender", 3)))
 	sharing := func(name string) model.ClusterCreateSpec {
 		spec := controltest.ClusterSpec(name, 1)
 		spec.EtcdClusterID = lender
@@ -59,16 +48,16 @@ func TestSharedEtcd(t *testing.T) {
 	one := w.Done(s.Clusters.CreateCluster(ctx, w.Project, sharing("one")))
 	two := w.Done(s.Clusters.CreateCluster(ctx, w.Project, sharing("two")))
 	for _, id := range []string{one, two} {
-		view, err := s.Clusters.View(getCluster(w, id))
+		view, err := s.Clusters.View(controltest.GetCluster(w, id))
 		if err != nil || view.Provider == nil || view.Provider.Cluster.ID != lender {
 			t.Fatalf("got provider %+v, %v; want cluster lender", view.Provider, err)
 		}
-		if c := model.ConditionOf(getCluster(w, id).Conditions, "EtcdReady"); c.Status != "True" || !strings.Contains(c.Message, "in cluster lender") {
+		if c := model.ConditionOf(controltest.GetCluster(w, id).Conditions, "EtcdReady"); c.Status != "True" || !strings.Contains(c.Message, "in cluster lender") {
 			t.Errorf("got condition %+v, want True and naming cluster lender", c)
 		}
 	}
-	if cl := getCluster(w, one); len(listNodes(w, one)) != 2 || cl.Service.Count != 0 {
-		t.Errorf("got %d nodes in %+v, want 2 and no etcd nodes", len(listNodes(w, one)), cl)
+	if cl := controltest.GetCluster(w, one); len(controltest.ListNodes(w, one)) != 2 || cl.Service.Count != 0 {
+		t.Errorf("got %d nodes in %+v, want 2 and no etcd nodes", len(controltest.ListNodes(w, one)), cl)
 	}
 	_, err := s.Clusters.DeleteCluster(ctx, lender)
 	if e := controltest.Refused(t, err, model.CodeContainerNotEmpty); !strings.Contains(e.Message, one) || !strings.Contains(e.Message, two) {
@@ -76,15 +65,15 @@ func TestSharedEtcd(t *testing.T) {
 	}
 
 	// The dependent clusters' API servers follow changes to the etcd members.
-	w.Done(s.Clusters.ResizeCluster(ctx, lender, etcdNodes(5)))
-	shrinking, err := s.Clusters.ResizeCluster(ctx, lender, etcdNodes(1))
+	w.Done(s.Clusters.ResizeCluster(ctx, lender, controltest.EtcdNodes(5)))
+	shrinking, err := s.Clusters.ResizeCluster(ctx, lender, controltest.EtcdNodes(1))
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := slices.IndexFunc(listNodes(w, lender), func(v *model.VM) bool { return v.Pool == model.ServiceGroup })
-	left := "https://" + listNodes(w, lender)[i].Networks[0].IPAddress + ":2379"
+	i := slices.IndexFunc(controltest.ListNodes(w, lender), func(v *model.VM) bool { return v.Pool == model.ServiceGroup })
+	left := "https://" + controltest.ListNodes(w, lender)[i].Networks[0].IPAddress + ":2379"
 	controltest.Await(w, nodes.Plans, "the API server to use the remaining etcd member", func() bool {
-		p, err := nodes.Plans.Get(w.Store, listNodes(w, one)[0].ID)
+		p, err := nodes.Plans.Get(w.Store, controltest.ListNodes(w, one)[0].ID)
 		return err == nil && slices.ContainsFunc(p.Steps, func(step plan.Step) bool {
 			return step.ID == "servers" && step.Command.Argv[len(step.Command.Argv)-1] == left
 		})
@@ -96,7 +85,7 @@ func TestSharedEtcd(t *testing.T) {
 	w.Done(s.Clusters.DeleteCluster(ctx, one))
 	_, err = s.Clusters.DeleteCluster(ctx, lender)
 	controltest.Refused(t, err, model.CodeContainerNotEmpty)
-	controltest.Await(w, store.Clusters, "the deleted cluster's etcd data to be dropped", func() bool { return len(getCluster(w, lender).FormerUsers) == 0 })
+	controltest.Await(w, store.Clusters, "the deleted cluster's etcd data to be dropped", func() bool { return len(controltest.GetCluster(w, lender).FormerUsers) == 0 })
 	if got := dropped.Load(); got == nil || !slices.Contains(*got, one) || slices.Contains(*got, two) {
 		t.Errorf("got drop command %v, want it to drop only cluster %s", got, one)
 	}
@@ -112,13 +101,13 @@ func TestLostEtcdNodeIsReplaced(t *testing.T) {
 	w := controltest.New(t, nil)
 	s := w.Start()
 	w.SetUp(s, controltest.Memory(10), "h1", "h2")
-	id := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, withEtcd("demo", 3)))
-	lost := loseNode(w, s, id, "demo-etcd-1")
+	id := w.Done(s.Clusters.CreateCluster(context.Background(), w.Project, controltest.WithEtcd("demo", 3)))
+	lost := controltest.LoseNode(w, s, id, "demo-etcd-1")
 	controltest.Await(w, store.Clusters, "etcd to be ready with the replacement node", func() bool {
-		return getCluster(w, id).Service.Has(3) && model.ConditionOf(getCluster(w, id).Conditions, "EtcdReady").Status == "True"
+		return controltest.GetCluster(w, id).Service.Has(3) && model.ConditionOf(controltest.GetCluster(w, id).Conditions, "EtcdReady").Status == "True"
 	})
 	controltest.Await(w, store.VMs, "the lost VM to be deleted", func() bool {
-		return !slices.ContainsFunc(listNodes(w, id), func(v *model.VM) bool { return v.ID == lost })
+		return !slices.ContainsFunc(controltest.ListNodes(w, id), func(v *model.VM) bool { return v.ID == lost })
 	})
 	w.AuditHosts()
 }
@@ -131,7 +120,7 @@ func TestEtcdRefusals(t *testing.T) {
 	w.SetUp(s, controltest.Memory(20), "h1")
 	ctx := context.Background()
 	plain := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("plain", 1)))
-	lender := w.Done(s.Clusters.CreateCluster(ctx, w.Project, withEtcd("lender", 1)))
+	lender := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.WithEtcd("lender", 1)))
 	elsewhere := w.Done(s.Tenancy.CreateProject(ctx, w.Tenant, model.ProjectCreateSpec{Name: "other",
 		ResourceTicket: model.ResourceTicketReservation{Name: "gold", Limits: controltest.Memory(0)}}))
 	for name, c := range map[string]struct {
@@ -156,11 +145,11 @@ func TestEtcdRefusals(t *testing.T) {
 			t.Errorf("%s: got %v, want %s containing %q", name, err, c.code, c.wantText)
 		}
 	}
-	_, err := s.Clusters.ResizeCluster(ctx, plain, etcdNodes(3))
+	_, err := s.Clusters.ResizeCluster(ctx, plain, controltest.EtcdNodes(3))
 	controltest.Refused(t, err, model.CodeInvalidEntity)
-	_, err = s.Clusters.ResizeCluster(ctx, lender, etcdNodes(2))
+	_, err = s.Clusters.ResizeCluster(ctx, lender, controltest.EtcdNodes(2))
 	controltest.Refused(t, err, model.CodeInvalidEntity)
-	both := etcdNodes(3)
+	both := controltest.EtcdNodes(3)
 	both.NewWorkerCount = both.NewEtcdCount
 	_, err = s.Clusters.ResizeCluster(ctx, lender, both)
 	controltest.Refused(t, err, model.CodeInvalidEntity)

@@ -1,4 +1,4 @@
-package control_test
+package hosts_test
 
 import (
 	"bytes"
@@ -25,7 +25,7 @@ func TestDeleteWithWrongCredentials(t *testing.T) {
 	img := w.Done(s.Images.CreateImage(ctx, "second", "EAGER", bytes.NewReader(controltest.NodeImage(t))))
 	before := w.Dump()
 	id := w.Done(s.Clusters.CreateCluster(ctx, w.Project, controltest.ClusterSpec("demo", 3)))
-	vms := listNodes(w, id)
+	vms := controltest.ListNodes(w, id)
 	w.Fleet.Host(vms[0].Host).Remove(vms[0].ID)
 	w.SetHook(func(_ context.Context, call sim.Call, m sim.Moment) error {
 		if call.Host == "h1" && m == sim.Before {
@@ -45,21 +45,21 @@ func TestDeleteWithWrongCredentials(t *testing.T) {
 		return err == nil && !h.Answers()
 	})
 	controltest.Await(w, store.VMs, "the VM deletions on h1 to fail as unauthorized", func() bool {
-		left := listNodes(w, id)
+		left := controltest.ListNodes(w, id)
 		return len(left) > 0 && !slices.ContainsFunc(left, func(v *model.VM) bool {
 			return v.Host != "h1" || model.ConditionOf(v.Conditions, hosts.ConditionDeleted).Reason != string(model.CodeHostUnauthorized)
 		})
 	})
 	w.Clock.Advance(hosts.OrphanAfter)
 	w.Done(task, nil)
-	if len(listOrphans(w)) == 0 {
+	if len(controltest.ListOrphans(w)) == 0 {
 		t.Error("got no orphans, want the VMs on h1")
 	}
 	w.Done(stepper.Images.DeleteImage(ctx, img))
 
 	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
 	stepper.Wake(hosts.Noun, w.Hosts[0])
-	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(listOrphans(w)) == 0 })
+	controltest.Await(w, store.Orphans, "the orphans to be removed", func() bool { return len(controltest.ListOrphans(w)) == 0 })
 	controltest.Await(w, store.Images, "the image record to be removed", func() bool {
 		_, err := store.Images.Get(w.Store, img)
 		return errors.Is(err, store.ErrNotFound)

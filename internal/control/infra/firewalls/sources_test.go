@@ -1,4 +1,4 @@
-package control_test
+package firewalls_test
 
 import (
 	"context"
@@ -33,7 +33,7 @@ func setUpFirewalls(t *testing.T) (*controltest.World, *controltest.Server) {
 
 // enforced returns what a VM's host lets through.
 func enforced(w *controltest.World, id string) string {
-	v := getVM(w, id)
+	v := controltest.GetVM(w, id)
 	for _, spec := range w.Fleet.Host(v.Host).Specs() {
 		if n := spec.Networks[0]; spec.ID == v.Instance() && n.Restricted {
 			return fmt.Sprint(n.Sources)
@@ -49,11 +49,11 @@ func TestSourcesOfAVM(t *testing.T) {
 		return s.Firewalls.SetVMSources(t.Context(), id, model.AllowedSourcesSpec{AllowedSources: list})
 	}
 
-	open := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpecOn(w, "h2")))
+	open := w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpecOn(w, "h2")))
 	_, err := set(open, "none")
 	_ = controltest.Refused(t, err, model.CodeUnsupported)
 
-	spec := vmSpecOn(w, "h2")
+	spec := controltest.VMSpecOn(w, "h2")
 	spec.Name, spec.AllowedSources = "closed", "10.1.0.0/16, VM:on-h2"
 	if _, err := s.VMs.CreateVM(t.Context(), w.Project, spec); !strings.Contains(fmt.Sprint(err), "allowed sources") {
 		t.Errorf("got %v for a host that cannot enforce them, want a refusal", err)
@@ -61,7 +61,7 @@ func TestSourcesOfAVM(t *testing.T) {
 
 	spec.Affinities = []model.LocalitySpec{{Kind: "host", ID: "h1"}}
 	vm := w.Done(s.VMs.CreateVM(t.Context(), w.Project, spec))
-	want := "[10.1.0.0/16 " + getVM(w, open).Networks[0].IPAddress + "/32]"
+	want := "[10.1.0.0/16 " + controltest.GetVM(w, open).Networks[0].IPAddress + "/32]"
 	for _, bad := range []string{"vm:on-h9", "10.1.0.1/16"} {
 		_, err = set(vm, bad)
 		_ = controltest.Refused(t, err, model.CodeInvalidEntity)
@@ -74,7 +74,7 @@ func TestSourcesOfAVM(t *testing.T) {
 	controltest.Await(w, store.VMs, "the deleted VM is no source", func() bool { return enforced(w, vm) == "[10.1.0.0/16]" })
 
 	w.Done(s.Hosts.EnterMaintenance(t.Context(), w.Hosts[0]))
-	if host, got := getVM(w, vm).Host, enforced(w, vm); host != "h3" || got != "[10.1.0.0/16]" {
+	if host, got := controltest.GetVM(w, vm).Host, enforced(w, vm); host != "h3" || got != "[10.1.0.0/16]" {
 		t.Errorf("got the sources %s on %s after the move, want the same on h3", got, host)
 	}
 
@@ -87,7 +87,7 @@ func TestSourcesOfAVM(t *testing.T) {
 func TestHostThatRefusesSourcesSaysSo(t *testing.T) {
 	t.Parallel()
 	w, s := setUpFirewalls(t)
-	vm := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpecOn(w, "h1")))
+	vm := w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpecOn(w, "h1")))
 	w.SetHook(func(_ context.Context, c sim.Call, _ sim.Moment) error {
 		if c.Op == "SetSources" {
 			return errors.New("no conntrack")
@@ -96,13 +96,13 @@ func TestHostThatRefusesSourcesSaysSo(t *testing.T) {
 	})
 
 	task := w.Finished(s.Firewalls.SetVMSources(t.Context(), vm, model.AllowedSourcesSpec{AllowedSources: "none"}))
-	if condition := model.ConditionOf(getVM(w, vm).Conditions, "SourcesRestricted"); task.State != model.TaskError || condition.Status != "False" {
+	if condition := model.ConditionOf(controltest.GetVM(w, vm).Conditions, "SourcesRestricted"); task.State != model.TaskError || condition.Status != "False" {
 		t.Errorf("got a task that is %s and the condition %+v, want both to show the failure", task.State, condition)
 	}
 
 	w.SetHook(func(context.Context, sim.Call, sim.Moment) error { return nil })
 	controltest.Await(w, store.VMs, "the host takes them later", func() bool {
-		return enforced(w, vm) == "[]" && len(getVM(w, vm).Conditions) == 0
+		return enforced(w, vm) == "[]" && len(controltest.GetVM(w, vm).Conditions) == 0
 	})
 }
 
@@ -128,7 +128,7 @@ func TestSourcesOfAClusterFollowNames(t *testing.T) {
 	_, err := s.Clusters.CreateCluster(t.Context(), w.Project, spec)
 	_ = controltest.Refused(t, err, model.CodeInvalidEntity)
 
-	first := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpecOn(w, "h1")))
+	first := w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpecOn(w, "h1")))
 	db := w.Done(s.Clusters.CreateCluster(t.Context(), w.Project, spec))
 	haveText := func(text string, want bool) func() bool {
 		return func() bool {
@@ -137,7 +137,7 @@ func TestSourcesOfAClusterFollowNames(t *testing.T) {
 		}
 	}
 
-	address := getVM(w, first).Networks[0].IPAddress
+	address := controltest.GetVM(w, first).Networks[0].IPAddress
 	controltest.Await(w, nodes.Plans, "all nodes allow the VM", haveText(address+",", true))
 	w.Done(s.VMs.DeleteVM(t.Context(), first))
 	controltest.Await(w, nodes.Plans, "no node allows the deleted VM", haveText(address+",", false))

@@ -1,4 +1,4 @@
-package control_test
+package nodes_test
 
 import (
 	"crypto/rand"
@@ -15,7 +15,7 @@ import (
 
 func TestReadmission(t *testing.T) {
 	t.Parallel()
-	w, s, boot := startSilentNode(t)
+	w, s, boot := controltest.StartSilentNode(t)
 	ctx, csr := t.Context(), newCSR(t)
 	check := func(err error) {
 		t.Helper()

@@ -1,4 +1,4 @@
-package control_test
+package clusters_test
 
 import (
 	"crypto/tls"
@@ -48,7 +48,7 @@ func TestClusterCredentials(t *testing.T) {
 	checkCertificate(issue(&model.BreakGlassSpec{TTLSeconds: 90}), "break-glass:ada", 90*time.Second)
 
 	// A cluster from an earlier version is hardened only on request.
-	node := listNodes(w, id)[0].ID
+	node := controltest.ListNodes(w, id)[0].ID
 	w.Update(func(tx *store.Tx) error {
 		cl, err := store.Clusters.Get(tx, id)
 		vm, vmErr := store.VMs.Get(tx, node)
@@ -58,7 +58,7 @@ func TestClusterCredentials(t *testing.T) {
 		cl.Hardened, vm.Hardened = false, false
 		return errors.Join(store.Clusters.Put(tx, cl), store.VMs.Put(tx, vm))
 	})
-	w.Done(s.Clusters.ChangeClusterVersion(ctx, id, toImage(w.NewImage(s, "newer", controltest.NewerVersion))))
+	w.Done(s.Clusters.ChangeClusterVersion(ctx, id, controltest.ToImage(w.NewImage(s, "newer", controltest.NewerVersion))))
 	checkCertificate(issue(nil), "pleiad:ada", time.Minute)
 	again := w.NewImage(s, "again", controltest.NewerVersion)
 	w.Done(s.Clusters.ChangeClusterVersion(ctx, id, model.ClusterChangeVersionOperation{NewImageID: again, Harden: true}))

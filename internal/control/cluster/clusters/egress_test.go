@@ -1,4 +1,4 @@
-package control_test
+package clusters_test
 
 import (
 	"context"
@@ -45,8 +45,8 @@ func awaitTrust(w *controltest.World, cluster string, certificates ...string) {
 		return out
 	}
 	controltest.Await(w, store.Clusters, "the nodes to trust the certificates", func() bool {
-		return model.ConditionOf(getCluster(w, cluster).Conditions, egress.Condition).Status == "True" &&
-			!slices.ContainsFunc(listNodes(w, cluster), func(v *model.VM) bool {
+		return model.ConditionOf(controltest.GetCluster(w, cluster).Conditions, egress.Condition).Status == "True" &&
+			!slices.ContainsFunc(controltest.ListNodes(w, cluster), func(v *model.VM) bool {
 				p, err := nodes.Plans.Get(w.Store, v.ID)
 				return err != nil || !slices.Equal(planned(p), certificates)
 			})
@@ -75,10 +75,10 @@ func TestEgressReachesNodes(t *testing.T) {
 	spec.ExtendedProperties = map[string]string{"registry_ca_cert": own}
 	photon := w.Done(s.Clusters.CreateCluster(ctx, w.Project, spec))
 	awaitTrust(w, photon, own)
-	if cl := getCluster(w, photon); cl.Egress.TrustBundle != own || cl.ExtendedProperties["registry_ca_cert"] != "" {
+	if cl := controltest.GetCluster(w, photon); cl.Egress.TrustBundle != own || cl.ExtendedProperties["registry_ca_cert"] != "" {
 		t.Errorf("got egress %+v and properties %v, want registry_ca_cert moved to the trust bundle", cl.Egress, cl.ExtendedProperties)
 	}
-	for _, v := range listNodes(w, plain) {
+	for _, v := range controltest.ListNodes(w, plain) {
 		if got := stepAfterFirewall(w, v); got != "files" {
 			t.Errorf("without egress settings: got step %s after the firewall, want files", got)
 		}
@@ -91,9 +91,9 @@ func TestEgressReachesNodes(t *testing.T) {
 	awaitTrust(w, plain, company, other)
 	w.Done(s.Clusters.UpdateCluster(ctx, plain, model.ClusterUpdateSpec{Egress: trust(own)}))
 	awaitTrust(w, plain, company, other, own)
-	w.Done(s.Clusters.ResizeCluster(ctx, plain, workers(2)))
+	w.Done(s.Clusters.ResizeCluster(ctx, plain, controltest.Workers(2)))
 	awaitTrust(w, plain, company, other, own)
-	for _, v := range listNodes(w, plain) {
+	for _, v := range controltest.ListNodes(w, plain) {
 		if got := stepAfterFirewall(w, v); got != egress.StepFiles {
 			t.Errorf("%s: got step %s after the firewall, want %s", v.Name, got, egress.StepFiles)
 		}
@@ -102,7 +102,7 @@ func TestEgressReachesNodes(t *testing.T) {
 	w.Done(s.Deployment.UpdateDeployment(ctx, model.DeploymentUpdateSpec{Egress: trust("")}))
 	awaitTrust(w, plain)
 	awaitTrust(w, photon, own)
-	if cl := getCluster(w, plain); cl.State != model.ClusterReady {
+	if cl := controltest.GetCluster(w, plain); cl.State != model.ClusterReady {
 		t.Errorf("got cluster state %s, want READY", cl.State)
 	}
 }

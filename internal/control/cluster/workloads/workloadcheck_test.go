@@ -1,4 +1,4 @@
-package control_test
+package workloads_test
 
 import (
 	"strings"
@@ -28,7 +28,7 @@ func TestTaskWarnsOfStoppedWorkloads(t *testing.T) {
 		if task.State != model.TaskCompleted || len(first.Warnings) != 1 || !strings.HasSuffix(first.Warnings[0].Message, ": Deployment shop/web") {
 			t.Fatalf("got %s with the warnings %v, want one about the workload", controltest.Describe(task), first.Warnings)
 		}
-		if left := getCluster(w, id).Workloads; left != nil {
+		if left := controltest.GetCluster(w, id).Workloads; left != nil {
 			t.Errorf("got the record %+v after the task, want none", left)
 		}
 

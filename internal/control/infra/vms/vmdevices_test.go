@@ -1,4 +1,4 @@
-package control_test
+package vms_test
 
 import (
 	"bytes"
@@ -15,20 +15,21 @@ import (
 // ISOs and console tickets work if the hypervisor supports them, and are rejected immediately if not.
 func TestVMDevices(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
+	w, s := controltest.SetUpForVMs(t, "h1")
 	ctx := context.Background()
-	id := w.Done(s.VMs.CreateVM(ctx, w.Project, vmSpec(w, "box")))
-	disc := func() io.Reader { return bytes.NewReader(emptyDisc()) }
+	id := w.Done(s.VMs.CreateVM(ctx, w.Project, controltest.VMSpec(w, "box")))
+	disc := func() io.Reader { return bytes.NewReader(controltest.EmptyDisc()) }
 	_, err := s.VMs.DetachISO(ctx, id)
 	controltest.Refused(t, err, model.CodeNoISOAttached)
 	w.Done(s.VMs.AttachISO(ctx, id, "tools.iso", disc()))
-	if v := getVM(w, id); len(v.AttachedISOs) != 1 || v.AttachedISOs[0].Name != "tools.iso" || v.AttachedISOs[0].Size != discSize || w.Fleet.Host("h1").Disc(id) != "tools.iso (40960 bytes)" {
+	if v := controltest.GetVM(w, id); len(v.AttachedISOs) != 1 || v.AttachedISOs[0].Name != "tools.iso" ||
+		v.AttachedISOs[0].Size != controltest.DiscSize || w.Fleet.Host("h1").Disc(id) != "tools.iso (40960 bytes)" {
 		t.Errorf("got ISOs %+v and %q on the host, want tools.iso (40960 bytes)", v.AttachedISOs, w.Fleet.Host("h1").Disc(id))
 	}
 	_, err = s.VMs.AttachISO(ctx, id, "more.iso", disc())
 	controltest.Refused(t, err, model.CodeISOAlreadyAttached)
 	w.Done(s.VMs.DetachISO(ctx, id))
-	if v := getVM(w, id); len(v.AttachedISOs) != 0 || w.Fleet.Host("h1").Disc(id) != "" {
+	if v := controltest.GetVM(w, id); len(v.AttachedISOs) != 0 || w.Fleet.Host("h1").Disc(id) != "" {
 		t.Errorf("got ISOs %+v, want none in the store or on the host", v.AttachedISOs)
 	}
 	_, err = s.VMs.ConsoleTicket(ctx, id)

@@ -1,4 +1,4 @@
-package control_test
+package orphans_test
 
 import (
 	"context"
@@ -17,15 +17,6 @@ import (
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
-
-func listOrphans(w *controltest.World) []*model.Orphan {
-	w.T.Helper()
-	list, _, err := store.Orphans.List(w.Store, store.Query{})
-	if err != nil {
-		w.T.Fatal(err)
-	}
-	return list
-}
 
 // A cluster can be deleted while one of its hosts is down. The VMs on that host remain as orphans
 // until it returns.
@@ -48,14 +39,14 @@ func TestDeleteOrphansVMsOnDeadHost(t *testing.T) {
 	})
 	// OrphanAfter counts from each VM's first failed deletion.
 	controltest.Await(w, store.VMs, "the VM deletions to fail", func() bool {
-		return !slices.ContainsFunc(listNodes(w, id), func(v *model.VM) bool {
+		return !slices.ContainsFunc(controltest.ListNodes(w, id), func(v *model.VM) bool {
 			return model.ConditionOf(v.Conditions, hosts.ConditionDeleted).Time == 0
 		})
 	})
 	w.Clock.Advance(hosts.OrphanAfter)
 	w.Done(task, nil)
 	w.Audit()
-	left := listOrphans(w)
+	left := controltest.ListOrphans(w)
 	if len(left) == 0 || len(left) == 3 {
 		t.Fatalf("got %d orphans, want 1 or 2 (the nodes on h1)", len(left))
 	}
@@ -81,8 +72,8 @@ func TestDeleteOrphansVMsOnDeadHost(t *testing.T) {
 	w.Stop()
 	stepper := w.Step()
 	stepper.Check(w.Hosts[0]) // h1 is still down
-	if len(listOrphans(w)) != len(left) {
-		t.Errorf("got %d orphans while the host is down, want %d", len(listOrphans(w)), len(left))
+	if len(controltest.ListOrphans(w)) != len(left) {
+		t.Errorf("got %d orphans while the host is down, want %d", len(controltest.ListOrphans(w)), len(left))
 	}
 	w.Fleet.Host("h1").SetDown(false)
 	stepper.Check(w.Hosts[0])
@@ -124,7 +115,7 @@ func TestSweepOfUnknownVMs(t *testing.T) {
 	}
 
 	stepper.Check(h.ID)
-	if o := listOrphans(w); len(o) != 1 || o[0].ID != "lost" || o[0].Cause != model.OrphanUnknown || o[0].RemoveAfter <= o[0].Since {
+	if o := controltest.ListOrphans(w); len(o) != 1 || o[0].ID != "lost" || o[0].Cause != model.OrphanUnknown || o[0].RemoveAfter <= o[0].Since {
 		t.Fatalf("got orphans %+v, want only the unknown VM, with a grace period", o)
 	}
 	if !has("lost") {
@@ -164,7 +155,7 @@ func TestSweepStartsStoppedVMs(t *testing.T) {
 	stepper.Check(w.Hosts[0])
 	w.Fleet.Host("h1").SetDown(false)
 	stepper.Check(w.Hosts[0])
-	for _, v := range listNodes(w, id) {
+	for _, v := range controltest.ListNodes(w, id) {
 		if _, err := stepper.Reconcile(t.Context(), "vm", v.ID); err != nil {
 			t.Fatal(err)
 		}
@@ -191,7 +182,7 @@ func TestSweepStartsStoppedVMs(t *testing.T) {
 // The host stays in service, and what it cannot list does not count as deleted.
 func TestUnavailableDatastore(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t)
+	w, s := controltest.SetUpForVMs(t)
 	facts := sim.DefaultFacts(8, 64*controltest.GiB, 100*controltest.GiB)
 	facts.Datastores = append(facts.Datastores, model.HostDatastore{Name: "stopped", Unavailable: true})
 	w.Fleet.AddHost("h1", facts)
@@ -204,25 +195,25 @@ func TestUnavailableDatastore(t *testing.T) {
 		u.Datastores = map[string]int64{"stopped": controltest.GiB}
 		return errors.Join(ledger.HostUsages.Put(tx, u), store.Orphans.Put(tx, &model.Orphan{Meta: model.Meta{ID: "disk"}, HostID: id}))
 	})
-	w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "box")))
 	w.Stop()
 	w.Step().Check(id)
-	if got := listOrphans(w); len(got) != 1 {
+	if got := controltest.ListOrphans(w); len(got) != 1 {
 		t.Errorf("got orphans %v, want the one that may be on the unavailable datastore", got)
 	}
 }
 
 func TestStalledVMIsResumed(t *testing.T) {
 	t.Parallel()
-	w, s := setUpForVMs(t, "h1")
-	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, vmSpec(w, "box")))
+	w, s := controltest.SetUpForVMs(t, "h1")
+	id := w.Done(s.VMs.CreateVM(t.Context(), w.Project, controltest.VMSpec(w, "box")))
 	w.Done(s.VMs.StartVM(t.Context(), id))
 	w.Stop()
 	stepper := w.Step()
 	w.Fleet.Host("h1").Stall(id, "the pool is full")
 	for _, want := range []string{"the pool is full", ""} {
 		stepper.Check(w.Hosts[0])
-		if got := model.ConditionOf(getVM(w, id).Conditions, vms.ConditionRunning); got.Message != want {
+		if got := model.ConditionOf(controltest.GetVM(w, id).Conditions, vms.ConditionRunning); got.Message != want {
 			t.Errorf("got condition %+v, want the message %q", got, want)
 		}
 	}
