@@ -57,7 +57,7 @@ func advance(w *world, name string, run func(context.Context, *job)) {
 		j = begin(w, name, run)
 	}
 
-	awaitJob(w, j)
+	awaitJob(j)
 }
 
 func begin(w *world, name string, run func(context.Context, *job)) *job {
@@ -77,7 +77,7 @@ func begin(w *world, name string, run func(context.Context, *job)) *job {
 	return j
 }
 
-func awaitJob(w *world, j *job) {
+func awaitJob(j *job) {
 	synctest.Wait()
 	if j.panicked != nil {
 		panic(j.panicked)

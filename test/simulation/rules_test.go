@@ -198,14 +198,19 @@ func isExcused(w *world, line string, t *model.Task) bool {
 	})
 }
 
-// hasLostItsSource reports whether a user has changed the claim of a backup or a restore of data, or given up the cluster since it began.
+// hasLostItsSource reports whether a user has taken from a backup or a restore of data what it needs: the claim, the cluster, or a backup.
 func hasLostItsSource(w *world, t *model.Task) bool {
-	givesUp := func(a accepted) bool {
-		return a.task.ID > t.ID && (a.task.Operation == model.OpRestore || a.task.Operation == model.OpDeleteCluster)
+	takers := []string{"DELETE_DATA_BACKUP"}
+	if w.app.claims > 0 {
+		takers = append(takers, model.OpRestore, model.OpDeleteCluster)
+	}
+
+	takes := func(a accepted) bool {
+		return slices.Contains(takers, a.task.Operation) && (a.task.ID > t.ID || !a.task.State.Finished())
 	}
 	isData := t.Operation == model.OpBackUpData || t.Operation == model.OpRestoreData
 
-	return isData && w.app.claims > 0 && (w.app.claims > 1 || slices.ContainsFunc(w.accepted, givesUp))
+	return isData && (w.app.claims > 1 || slices.ContainsFunc(w.accepted, takes))
 }
 
 func setsBadValue(w *world, line string) bool {
