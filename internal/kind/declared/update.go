@@ -99,7 +99,7 @@ func told(n *node, id string) []plan.Step {
 
 // mayHaveStarted reports whether a service may have read the files that a node was last sent.
 func mayHaveStarted(n *node) bool {
-	return n.Node.Report != nil && (admitted(n) || slices.ContainsFunc(n.Node.Plan.Steps, isStart))
+	return lifecycle.HasReported(n) && n.Node.Plan != nil && (admitted(n) || slices.ContainsFunc(n.Node.Plan.Steps, isStart))
 }
 
 // restarting reports whether a node that still answers has not finished its restart.
