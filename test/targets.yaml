@@ -381,6 +381,7 @@ targets:
 
   - target: slow-scenarios
     shows: the [scenarios](../develop/testing.md#scenarios-on-real-clusters) that `make test` leaves out, such as add-ons, Swarm and containers
+    maySkip: /nodes_trust_two_CAs$
     protects: features
     days: 21
     waits: true

@@ -131,9 +131,10 @@ func checkReasons(w *world) {
 	for _, n := range w.nodes {
 		departure := cl.Disruptions.Departure(n.vm.ID)
 		n.released = n.released || departure.Granted() && departure.Successor == ""
+		n.mayReturn = n.mayReturn || departure.Granted() && !n.isControl()
 
 		isDown := n.proven && !n.deleted && !n.vm.Deleting && !n.works()
-		isExplained := departure != nil || cl.Disruptions.Interruption(n.vm.ID) != nil || n.released
+		isExplained := departure != nil || cl.Disruptions.Interruption(n.vm.ID) != nil || n.released || n.mayReturn
 		if isDown && !isExplained && !w.harmed && !w.delayed && !w.upgraded {
 			fail(ruleReason, "%s is down without a reason:\n%s", n.name(), describe(w))
 		}

@@ -64,6 +64,8 @@ type program struct {
 	harmed, proven bool
 	// released is set once a resize has let the node go. It may still leave if that resize is canceled.
 	released bool
+	// mayReturn is the same for a worker that a successor replaces. It joins again if the replacement is canceled.
+	mayReturn bool
 }
 
 func (n *node) isControl() bool { return n.vm.Pool == "" }
