@@ -129,7 +129,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	if ctx.Err() != nil || errors.Is(failure, errOver) {
 		return 0, ctx.Err()
 	}
-	if j.cluster.IsInterrupted(failure) {
+	if j.startsAgain(failure) {
 		return mounts.RetryInterval, nil
 	}
 
@@ -139,6 +139,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 		}
 		return nil
 	})
+}
+
+// startsAgain reports whether a restore waits for an operation that has interrupted it. One that has paused pods does not wait
+// for a volume that was deleted or changed.
+func (j *job) startsAgain(failure error) bool {
+	task, err := store.Tasks.Get(j.Store, j.r.ID)
+	isLate := err != nil || j.Now()-task.QueuedTime > restoreTimeout.Milliseconds()
+	hasLostItsVolume := j.r.Replacing && errors.Is(failure, model.ErrorOf(model.CodeConcurrentTask))
+
+	return !isLate && !hasLostItsVolume && j.cluster.IsInterrupted(failure)
 }
 
 func (j *job) run(ctx context.Context) (err error) {
