@@ -33,6 +33,7 @@ type ClusterBackups interface {
 	StreamBackup(ctx context.Context, nodeID, id string, r io.Reader) error
 	DownloadBackup(ctx context.Context, nodeID, id string, w io.Writer) error
 	ExportBackup(ctx context.Context, id string, w io.Writer) error
+	ExportToReplica(ctx context.Context, id string, w io.Writer) error
 }
 
 // RestoreTests is the service that tests the backups of clusters.
@@ -81,7 +82,7 @@ func clusterBackupRoutes(s *server) {
 		sendFile(s, w, r, func(id string, out io.Writer) error { return downloadForNode(r.Context(), s, nodeOf(r), id, out) })
 	})
 	s.handle("GET "+PathReplicaBackup+"{id}", route{stream: true, quiet: true}, func(w http.ResponseWriter, r *http.Request) {
-		sendFile(s, w, r, func(id string, out io.Writer) error { return service.ExportBackup(r.Context(), id, out) })
+		sendFile(s, w, r, func(id string, out io.Writer) error { return service.ExportToReplica(r.Context(), id, out) })
 	})
 	changeLogRoutes(s)
 	recoveryRoutes(s)

@@ -42,6 +42,10 @@ func (fakeClusterBackups) ExportBackup(_ context.Context, id string, w io.Writer
 	return err
 }
 
+func (f fakeClusterBackups) ExportToReplica(ctx context.Context, id string, w io.Writer) error {
+	return f.ExportBackup(ctx, id, w)
+}
+
 type fakeChangeLogs struct{}
 
 func (fakeChangeLogs) PutChanges(context.Context, string, string, int64, io.Reader) error { return nil }

@@ -189,7 +189,7 @@ func (b *fakePeers) BackupFile(ctx context.Context, endpoints []string, id strin
 		return nil, errors.New("connection refused")
 	}
 	var out bytes.Buffer
-	return io.NopCloser(&out), c.(*control.Controller).Backups.ExportBackup(ctx, id, &out)
+	return io.NopCloser(&out), c.(*control.Controller).Backups.ExportToReplica(ctx, id, &out)
 }
 
 // replica returns a controller with its own image directory.

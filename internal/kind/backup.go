@@ -55,6 +55,8 @@ type BackupMethod struct {
 type Origin struct {
 	// Nodes are the ids of the nodes that can keep running when the backup is restored.
 	Nodes []string `json:"nodes,omitempty"`
+	// Parts are the ids of the further nodes that each add their share of sharded data.
+	Parts []string `json:"parts,omitempty"`
 	// Volumes has the ids of the persistent disks that each of these nodes had.
 	Volumes map[string][]string `json:"volumes,omitempty"`
 	// Secrets are inherited by a cluster that is created from the backup.

@@ -190,6 +190,8 @@ type Node struct {
 	HostRestarts bool
 	// BootsSlowly is true if the VM can take many minutes to boot.
 	BootsSlowly bool
+	// Zone is the id of the availability zone of the VM's host, or empty.
+	Zone string
 	// HostSpreads is true if the host has several machines, over which the hypervisor spreads VMs.
 	HostSpreads bool
 	// LacksData is true if the data disk that the node has, or will get, does not hold the cluster's
@@ -291,11 +293,13 @@ type Decision struct {
 	Failed *model.Error
 }
 
-// Holder is a node with a copy of its cluster's data.
+// Holder is a node with a copy or a share of its cluster's data.
 type Holder struct {
 	NodeID string
 	// Healthy is set if the node serves now, and nothing is wrong with it.
 	Healthy bool
+	// Sharded is set if the node has only a share, and Shed once it has given all of that to the others.
+	Sharded, Shed bool
 }
 
 // Replacement is a node to replace.

@@ -2,6 +2,7 @@ package model
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/pleiad/pleiad/internal/input"
@@ -45,6 +46,8 @@ type ClusterBackup struct {
 	Size        int64       `json:"size" doc:"Bytes, compressed."`
 	Replicas    []string    `json:"replicas,omitempty" doc:"Servers that have the file."`
 
+	Parts []ClusterBackupPart `json:"parts,omitempty" doc:"Set if each node has written its share of the data. A download has them in this order."`
+
 	Settings   map[string]string `json:"settings,omitempty" doc:"Values of the settings that the cluster had."`
 	RoleCounts map[string]int    `json:"roleCounts,omitempty" doc:"Numbers of nodes that a cluster from this backup gets, except for the workers."`
 	DataDiskGB int               `json:"dataDiskGb,omitempty" doc:"Size of its data disks, unless they had the size that the type gives each role."`
@@ -67,6 +70,13 @@ type ClusterBackup struct {
 	ClusterDeletedTime int64  `json:"clusterDeletedTime,omitempty" doc:"Set once its cluster is deleted. A scheduled backup expires 30 days later."`
 	TenantID           string `json:"tenantId,omitempty" doc:"Set once its cluster is deleted."`
 	ProjectName        string `json:"projectName,omitempty" doc:"Set once its cluster is deleted."`
+}
+
+// ClusterBackupPart is what one node adds to a backup of sharded data.
+type ClusterBackupPart struct {
+	NodeID     string `json:"nodeId"`
+	Size       int64  `json:"size" doc:"Bytes, compressed."`
+	ReceivedBy string `json:"receivedBy,omitempty" doc:"Server to which the node has sent it. It is empty until the whole part has arrived."`
 }
 
 // OutliveCluster records that the backup's cluster is deleted, and what must be known once its project is too.
@@ -157,6 +167,8 @@ type RunningBackup struct {
 	BackupID string `json:"backupId"`
 	NodeID   string `json:"nodeId" doc:"Node that takes the backup."`
 	BaseID   string `json:"baseId,omitempty" doc:"Full backup that an incremental one builds on."`
+	// PartNodeIDs is empty unless the cluster's data is sharded.
+	PartNodeIDs []string `json:"partNodeIds,omitempty" doc:"Further nodes, each of which adds a part."`
 	// TaskID is set if a user has asked for the backup, and HoldsUntil unless the schedule has.
 	TaskID     string   `json:"taskId,omitempty"`
 	HoldsUntil int64    `json:"holdsUntil,omitempty" doc:"Until then, planned work on the node waits for the backup. Milliseconds since the Unix epoch."`
@@ -169,8 +181,16 @@ type RunningBackup struct {
 
 // Holds reports whether planned work on a node must wait for the backup, which may be nil.
 func (b *RunningBackup) Holds(nodeID string, now int64) bool {
-	return b != nil && b.NodeID == nodeID && now < b.HoldsUntil
+	return b.Involves(nodeID) && now < b.HoldsUntil
 }
+
+// Involves reports whether a node takes the backup, which may be nil, or a part of it.
+func (b *RunningBackup) Involves(nodeID string) bool {
+	return b != nil && (b.NodeID == nodeID || slices.Contains(b.PartNodeIDs, nodeID))
+}
+
+// NodeIDs returns all nodes that the backup involves.
+func (b *RunningBackup) NodeIDs() []string { return slices.Concat([]string{b.NodeID}, b.PartNodeIDs) }
 
 // RunningRestore is a restore in progress: the control plane loads a backup. It ends when
 // the cluster is ready.

@@ -80,9 +80,10 @@ const CodeDiskSetAside Code = "DiskSetAside"
 // DiskData says which of its cluster's data a data disk holds. The disks of v0.6.0 and earlier have the
 // zero value, and so count as holding the data.
 type DiskData struct {
-	Empty      bool   `json:"empty,omitempty" doc:"Whether no node has served from the disk yet."`
+	Empty      bool   `json:"empty,omitempty" doc:"Whether no node has served from the disk yet, or its node has moved its share to the others."`
 	Generation int64  `json:"generation,omitempty" doc:"The cluster's dataGeneration when a node last served from the disk."`
 	Group      string `json:"group,omitempty" doc:"Group of that node. It is empty for the control plane."`
+	Sharded    bool   `json:"sharded,omitempty" doc:"Whether the disk has a share of the data, so that no other disk is a copy of it."`
 }
 
 // HasData reports whether a node may have served from the disk.
@@ -93,7 +94,8 @@ func (d *Disk) HasData() bool { return !d.Blank && !d.Data.Empty }
 func (d *Disk) Replicates(other *Disk) bool {
 	inUse := d.ID != other.ID && d.ClusterID == other.ClusterID && len(d.VMs) > 0
 	sameRole := d.Data.Group == other.Data.Group || d.Data.Group == "" && other.Data.Group != ServiceGroup
-	return inUse && sameRole && d.HasData() && d.Data.Generation == other.Data.Generation
+	isShare := d.Data.Sharded || other.Data.Sharded
+	return inUse && sameRole && !isShare && d.HasData() && d.Data.Generation == other.Data.Generation
 }
 
 // IsSetAside reports whether the disk only waits for its deletion, and so keeps nothing else from being deleted.

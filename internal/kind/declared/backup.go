@@ -43,9 +43,13 @@ func checkBackups(l *loader, m kind.BackupMethod) {
 	}
 }
 
-// appendBackup adds the running backup to its node's plan, where a failure cannot affect the cluster.
+// appendBackup adds the running backup to the plans of its nodes, where a failure cannot affect the cluster.
 func (p *planner) appendBackup() {
-	for _, n := range p.Control.Nodes {
+	if p.View.Cluster.Backup == nil {
+		return
+	}
+
+	for _, n := range p.All.Where(hasAddress) {
 		if len(n.Plan.Steps) > 0 {
 			n.Append(nodestate.LaneBackup, p.backupSteps(n)...)
 		}
@@ -55,7 +59,7 @@ func (p *planner) appendBackup() {
 // backupSteps returns the steps of the running backup, if this node takes it.
 func (c *cluster) backupSteps(n *node) []plan.Step {
 	running, save := c.View.Cluster.Backup, c.roleOf(n).Backup
-	if running == nil || running.NodeID != n.Node.VM.ID || save == nil {
+	if !running.Involves(n.Node.VM.ID) || save == nil {
 		return nil
 	}
 	in := c.scopeOf(n)

@@ -186,7 +186,7 @@ func (l *loader) checkScript(path, key string, s *script) {
 	if s.Pattern != "" && key != "invite" {
 		l.errorf(path+".pattern", "only invite has a pattern")
 	}
-	if s.Stdin != "" && slices.Contains([]string{"ready", "check", "survey", "complete", "rejoin", "space", "duty", "metrics", "missing", "workloads", "import"}, key) {
+	if s.Stdin != "" && slices.Contains([]string{"ready", "check", "survey", "complete", "rejoin", "space", "duty", "metrics", "missing", "workloads", "import", "fewest"}, key) {
 		l.errorf(path+".stdin", "%s has no stdin of its own; read secrets from files", key)
 	}
 }

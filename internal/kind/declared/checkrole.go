@@ -83,6 +83,7 @@ func (l *loader) checkRole(path string, r *role) {
 	checkChoice(l, path+".workload", r.Workload, model.WorkloadPrograms, model.WorkloadContainers)
 	l.checkCounts(path, r)
 	renews := slices.ContainsFunc(r.Certificates, func(c certificateSpec) bool { return !c.Lasting })
+	addsPart := isSharded(r) && !r.hasLeader()
 	reserved := []string{nodespec.DefaultPool, nodespec.RoleWorker, model.ServiceGroup}
 	for _, rule := range []struct {
 		broken     bool
@@ -92,8 +93,8 @@ func (l *loader) checkRole(path string, r *role) {
 		{r.hasLeader() && r.Ready == nil, "ready", "a control plane or a service needs this script"},
 		{r.Reload != nil && r.Restart != nil, "restart", "a role has either reload or restart"},
 		{renews && r.Reload == nil && r.Restart == nil, "certificates", "add reload or restart, so that the services read a renewed certificate; or make it lasting"},
-		{(r.Backup == nil) != (r.Restore == nil), "backup", "a role has both backup and restore, or neither"},
-		{r.Backup != nil && l.kind.spec.streams() && r.Unpack == nil, "unpack", "a kind with backups.format needs this script to read a backup"},
+		{(r.Backup == nil) != (r.Restore == nil) && !addsPart, "backup", "a role has both backup and restore, or neither"},
+		{r.Backup != nil && l.kind.spec.streams() && r.Unpack == nil && !addsPart, "unpack", "a kind with backups.format needs this script to read a backup"},
 		{r.Unpack != nil && (r.Backup == nil || !l.kind.spec.streams()), "unpack", "this script reads a streamed backup; add backup, restore and backups.format"},
 		{r.TestRestore != nil && (r.Unpack == nil || r.Disk == nil), "testRestore", "this script restores a streamed backup onto the data disk; add unpack and disk"},
 		{r.BeforeTest != nil && r.TestRestore == nil, "beforeTest", "add testRestore, or remove the script"},
@@ -114,6 +115,7 @@ func (l *loader) checkRole(path string, r *role) {
 			l.errorf(path+"."+rule.key, "%s", rule.cause)
 		}
 	}
+	checkShards(l, path, r)
 	l.checkDuplicates(path, r)
 }
 

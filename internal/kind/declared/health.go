@@ -64,6 +64,7 @@ func (p *planner) observations(n *node, in scope) []plan.Observation {
 	if n == p.groupOf(n).Leader {
 		all = append(all, plan.Observation{ID: observeDown, IntervalSeconds: lifecycle.ObserveEvery, Argv: r.survey(in)})
 		all = append(all, r.reviewObservations(in)...)
+		all = append(all, fewestObservations(r, in)...)
 	}
 	return append(all, pressureObservation)
 }
@@ -114,7 +115,7 @@ func (s software) findingOf(n *node) (f finding) {
 
 func (s software) Symptoms(n *node) lifecycle.Symptoms {
 	r, f := s.roleOf(n), s.findingOf(n)
-	out := lifecycle.Symptoms{Cause: model.Clip(f.said), Unhealthy: r.hasLeader()}
+	out := lifecycle.Symptoms{Cause: model.Clip(f.said), Unhealthy: isDependedOn(r)}
 	switch {
 	case f.declared:
 		return f.symptoms(r)
@@ -144,7 +145,7 @@ func isAuxiliary(unit string) bool { return unit == addressUnit || unit == firew
 // symptoms describes a finding that the role declares.
 func (f finding) symptoms(r *role) lifecycle.Symptoms {
 	serves := f.Degraded && len(f.stopped) == 0
-	out := lifecycle.Symptoms{Cause: cmp.Or(f.Cause, f.said), Advice: f.Advice, Permanent: f.Permanent, Working: f.Working, Unhealthy: r.hasLeader() && !serves}
+	out := lifecycle.Symptoms{Cause: cmp.Or(f.Cause, f.said), Advice: f.Advice, Permanent: f.Permanent, Working: f.Working, Unhealthy: isDependedOn(r) && !serves}
 	switch {
 	case f.Working:
 		out.Phase, out.Advice = f.said+" "+f.progress, cmp.Or(f.Advice, adviceWorking)

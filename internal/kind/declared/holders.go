@@ -17,9 +17,13 @@ func holders(c *cluster) (all []kind.Holder) {
 	for _, n := range c.All.Where(hasAddress) {
 		r := c.roleOf(n)
 		hasServed := n.Up || n.Member && !r.hasLeader()
-		if r.Disk != nil && hasServed && hasRestoredData(c, n) {
+
+		switch {
+		case n.Did(stepShed):
+			all = append(all, kind.Holder{NodeID: n.Node.VM.ID, Sharded: true, Shed: true})
+		case r.Disk != nil && hasServed && hasRestoredData(c, n):
 			healthy := c.works(n) && !n.Troubled() && n.Health.Responsive() && !n.Node.Missing
-			all = append(all, kind.Holder{NodeID: n.Node.VM.ID, Healthy: healthy})
+			all = append(all, kind.Holder{NodeID: n.Node.VM.ID, Healthy: healthy, Sharded: isSharded(r)})
 		}
 	}
 	return all

@@ -94,14 +94,15 @@ func (l *linter) access() {
 }
 
 // leaderScripts run only in a role that has a leader.
-var leaderScripts = strings.Fields("found configure invite revoke complete survey review workloads backup unpack restore")
+var leaderScripts = strings.Fields("found configure invite revoke complete survey review fewest workloads backup unpack restore")
 
 func (l *linter) role(r *role) {
 	if r.Votes && r.hasLeader() && r.Demote == nil && r.Forget == nil {
 		l.notef(doubt, r.pathOf("votes"), "a voter that is lost or removed would keep its vote; add demote or forget")
 	}
 	for key, s := range r.all() {
-		if !r.hasLeader() && slices.Contains(leaderScripts, key) && strings.HasPrefix(s.path, "roles.") {
+		addsPart := key == "backup" && isSharded(r)
+		if !r.hasLeader() && !addsPart && slices.Contains(leaderScripts, key) && strings.HasPrefix(s.path, "roles.") {
 			l.notef(doubt, s.path, "this script never runs; move it to the control plane or the service")
 		}
 	}

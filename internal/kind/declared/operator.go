@@ -30,6 +30,11 @@ func (k *Kind) Fit(c *model.Cluster, settings []model.ClusterSetting, n kind.Nod
 }
 
 func (o operator) fit(c *model.Cluster, settings []model.ClusterSetting, n nodeFacts, flavor string) error {
+	if f := o.kind.role(n.Role).Flavor; f != nil && n.MemoryMB < f.MinimumMemoryMB && n.MemoryMB > 0 {
+		return model.Errorf(model.CodeInvalidEntity, "flavor %s has %d MB of memory, and a %s needs at least %d", flavor, n.MemoryMB, n.Role, f.MinimumMemoryMB).
+			WithAction("choose a larger flavor; 'pleiad flavor list' shows them")
+	}
+
 	var failure error
 	in := o.kind.newScope(&kind.View{Cluster: c}, &failure)
 	in.Node = n

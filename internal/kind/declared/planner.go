@@ -60,6 +60,7 @@ func (p *planner) plan(n *node) {
 		if r.Group == model.GroupControlPlane {
 			out.Steps = lifecycle.Release(p.Cluster, n)
 		}
+		out.Steps = append(out.Steps, shedSteps(p.cluster, n, in)...)
 		out.Steps = append(out.Steps, n.Once(r.leaveStep(in)))
 	case !n.Wanted && !p.founds(n) && !n.ToldTo(stepJoin) && n != p.groupOf(n).Leader: // it was never part of the cluster
 		return
@@ -132,6 +133,9 @@ func (p *planner) mayFound(n *node) bool {
 func (p *planner) mayJoin(n *node) bool {
 	r, g := p.roleOf(n), p.groupOf(n)
 	if !p.configured(g) || g == p.Control && p.awaitsData() || r.hasLeader() && n != g.NextToJoin() {
+		return false
+	}
+	if !mayTakeShard(p.cluster, n) {
 		return false
 	}
 	return !r.StopFirst || admitted(n) || !p.Predecessors(n).Any(func(o *node) bool { return o.Known })

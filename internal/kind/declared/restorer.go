@@ -32,7 +32,13 @@ func (r restorer) PlanBackup(v kind.View) (string, kind.Origin, error) {
 	if err != nil {
 		return "", kind.Origin{}, err
 	}
-	origin := kind.Origin{Secrets: map[string]kind.Secret{}}
+
+	parts, err := partNodes(c)
+	if err != nil {
+		return "", kind.Origin{}, err
+	}
+
+	origin := kind.Origin{Parts: parts, Secrets: map[string]kind.Secret{}}
 	for name := range r.kind.spec.Secrets {
 		if s := v.Secret(name); s.Token != "" {
 			origin.Secrets[name] = s
@@ -44,13 +50,13 @@ func (r restorer) PlanBackup(v kind.View) (string, kind.Origin, error) {
 // BackupSteps implements kind.Restorer.
 func (r restorer) BackupSteps(v kind.View) []plan.Step {
 	c := newCluster(r.kind, &v)
-	return c.Control.BackupSteps(c.backupSteps)
+	return c.BackupSteps(c.backupSteps)
 }
 
 // BackupFailure gives up after a few attempts, or if the node is gone.
 func (r restorer) BackupFailure(v kind.View) *model.Error {
 	c := newCluster(r.kind, &v)
-	return c.Control.BackupFailure(c.backupSteps)
+	return c.BackupFailure(c.backupSteps)
 }
 
 // BackupTimeout allows for the role's script and the upload.

@@ -52,9 +52,9 @@ type loginFacts struct{ User, Role, Password string }
 var errSecretHere = errors.New("other processes or users could read the secret here; put it into a file or into stdin")
 
 type nodeFacts struct {
-	Name, Address, Role, Pool string
-	Number, DiskMB, MemoryMB  int
-	Founder, Member, Gone     bool
+	Name, Address, Role, Pool, Zone string
+	Number, DiskMB, MemoryMB        int
+	Founder, Member, Gone, Replaced bool
 
 	features   []string
 	dockerCIDR string
@@ -95,6 +95,9 @@ func (s scope) Secret(name string) (string, error) {
 		return "", err
 	case t == secretCA || t == secretSigningKey:
 		return strings.Join(all, ""), nil
+	case s.User.Role != "": // what a user gets must outlast a rotation that is under way
+		value, _ := s.kind.spec.Secrets[name].value(s.secrets.Signer(name))
+		return value, nil
 	}
 	return all[0], nil
 }

@@ -41,6 +41,11 @@ func (s software) Traits() lifecycle.Traits {
 	if r := k.roleIn(model.GroupService); r != nil {
 		t.ServiceRole = r.Name
 	}
+	for i := range k.spec.Roles {
+		if r := &k.spec.Roles[i]; isSharded(r) {
+			t.ShardedRoles = append(t.ShardedRoles, r.Name)
+		}
+	}
 	return t
 }
 

@@ -152,6 +152,7 @@ type hooks struct {
 	Space      *script `yaml:"space"`
 	Missing    *script `yaml:"missing"`
 	PutBack    *script `yaml:"putBack"`
+	Shed       *script `yaml:"shed"`
 	Leave      *script `yaml:"leave"`
 	Revive     *script `yaml:"revive"`
 	MayRestart *script `yaml:"mayRestart"`
@@ -163,6 +164,7 @@ type hooks struct {
 	Complete  *script `yaml:"complete"`
 	Survey    *script `yaml:"survey"`
 	Review    *script `yaml:"review"`
+	Fewest    *script `yaml:"fewest"`
 	Workloads *script `yaml:"workloads"`
 	Backup    *script `yaml:"backup"`
 	Unpack    *script `yaml:"unpack"`
@@ -194,11 +196,15 @@ type diskSpec struct {
 	Path   string `yaml:"path" input:"path"`
 	SizeGB int    `yaml:"sizeGb" input:"gigabytes 1..65536"`
 	Owner  string `yaml:"owner"`
+	// Sharded is set if each node has a share of the data, so that no other disk is a copy of its own.
+	Sharded bool `yaml:"sharded"`
 }
 
 type flavorSpec struct {
 	CPUs     int `yaml:"cpus" input:"count 1..1024"`
 	MemoryGB int `yaml:"memoryGb" input:"gigabytes 1..65536"`
+	// MinimumMemoryMB is the least that any flavor of the role must have.
+	MinimumMemoryMB int `yaml:"minimumMemoryMb" input:"count 0..1048576"`
 }
 
 type certificateSpec struct {

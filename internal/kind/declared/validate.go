@@ -153,7 +153,7 @@ func (k *Kind) ValidateChange(c *model.Cluster, from, to *model.NodeImage) error
 		case old.count(c) == 0:
 		case r.Group != old.Group:
 			return refuse("other roles: it must keep " + old.Name)
-		case (r.Disk == nil) != (old.Disk == nil):
+		case (r.Disk == nil) != (old.Disk == nil), isSharded(r) != isSharded(old):
 			return refuse("other data disks for the role " + old.Name)
 		}
 	}

@@ -30,6 +30,7 @@ func listVariables(s *spec) map[string]variable {
 	set("MARK", func(s scope) string { return s.backup.mark })
 	set("SCRATCH", func(s scope) string { return s.backup.scratch })
 	set("SUBJECT_GONE", func(s scope) string { return strconv.FormatBool(s.Subject.Gone) })
+	set("SUBJECT_REPLACED", func(s scope) string { return strconv.FormatBool(s.Subject.Replaced) })
 	set("ROSTER", func(s scope) string {
 		return strings.Join(s.Roster.each(func(n nodeFacts) string { return n.Name + " " + n.Address + " " + n.Role }), "\n")
 	})

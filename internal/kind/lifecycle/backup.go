@@ -17,29 +17,36 @@ func (c *Cluster) BackupNode(able func(*Node) bool) (string, error) {
 	return c.Control.Leader.Node.VM.ID, nil
 }
 
-// BackupSteps returns the steps of the running backup in the form that its node's agent accepts. stepsOf is as for BackupFailure.
-func (g *Group) BackupSteps(stepsOf func(*Node) []plan.Step) []plan.Step {
-	for _, n := range g.Nodes {
-		steps := stepsOf(n)
-		if steps != nil && n.Node.Report.HasLanes() {
-			return nodestate.InLane(nodestate.LaneBackup, steps...)
+// BackupSteps returns the steps of the running backup for its first node, in the form that its agent accepts.
+// stepsOf is as for BackupFailure.
+func (c *Cluster) BackupSteps(stepsOf func(*Node) []plan.Step) []plan.Step {
+	n := c.nodeWithID(c.View.Cluster.Backup.NodeID)
+	if n == nil {
+		return nil
+	}
+
+	steps := stepsOf(n)
+	if steps != nil && n.Node.Report.HasLanes() {
+		return nodestate.InLane(nodestate.LaneBackup, steps...)
+	}
+	return steps
+}
+
+// BackupFailure returns why the running backup cannot succeed, or nil. stepsOf returns its steps for a node that takes it.
+func (c *Cluster) BackupFailure(stepsOf func(*Node) []plan.Step) *model.Error {
+	for _, id := range c.View.Cluster.Backup.NodeIDs() {
+		n := c.nodeWithID(id)
+		if n == nil || n.absent() || stepsOf(n) == nil {
+			return model.Errorf(model.CodeNodeNotReporting, "the node that was taking the backup is gone").WithAction("try again")
 		}
-		if steps != nil {
-			return steps
+
+		if cause := kind.BackupFailure(*n.Node, stepsOf(n)); cause != nil {
+			return cause
 		}
 	}
 	return nil
 }
 
-// BackupFailure returns why the running backup cannot succeed, or nil. stepsOf returns its steps for
-// the node that takes it, and nil for the others.
-func (g *Group) BackupFailure(stepsOf func(*Node) []plan.Step) *model.Error {
-	for _, n := range g.Nodes {
-		steps := stepsOf(n)
-		if steps == nil || n.absent() {
-			continue
-		}
-		return kind.BackupFailure(*n.Node, steps)
-	}
-	return model.Errorf(model.CodeNodeNotReporting, "the node that was taking the backup is gone").WithAction("try again")
+func (c *Cluster) nodeWithID(id string) *Node {
+	return c.All.First(func(n *Node) bool { return HasAddress(n) && n.Node.VM.ID == id })
 }

@@ -46,6 +46,8 @@ func (b *Budget) Allows(n *Node, claim Claim) bool {
 		return true
 	case claim.Operation != model.OpRepairNode && b.isHeldByBackup(n):
 		return false
+	case !claim.Vital && !n.Unhealthy() && b.c.missingShard(n) != nil:
+		return false
 	case isWorker(n), holdsWhileDown(n):
 		return true
 	}
@@ -89,17 +91,22 @@ func (*Budget) CanLose(n *Node) bool { return isWorker(n) || holdsWithout(n) }
 
 // CouldSpare reports whether a node may be interrupted now, or probably once the planned work on the others has ended.
 func (b *Budget) CouldSpare(n *Node) bool {
+	if b.c.missingShard(n) != nil && servesShard(n) {
+		return b.PlannedWork(n) != nil
+	}
 	return isWorker(n) || isDown(n) || holdsWhileDown(n) || isBestMoment(n) || b.PlannedWork(n) != nil
 }
 
-// PlannedWork returns a disruption of another node in the same group that should end soon, or nil. A repair may never end.
+// PlannedWork returns a disruption of another node that should end soon, or nil. A repair may never end.
+// That node is in the same group, unless the data is sharded.
 func (b *Budget) PlannedWork(n *Node) *model.Disruption {
 	return b.otherGrant(n, func(d model.Disruption) bool { return d.Operation != model.OpRepairNode && d.InTime(b.c.View.Now) })
 }
 
 func (b *Budget) otherGrant(n *Node, match func(model.Disruption) bool) *model.Disruption {
 	return b.records.First(func(d model.Disruption) bool {
-		return d.Granted() && d.Pool == n.Spec.Pool && d.NodeID != n.Node.VM.ID && match(d)
+		isRelated := d.Pool == n.Spec.Pool || n.Sharded
+		return d.Granted() && isRelated && d.NodeID != n.Node.VM.ID && match(d)
 	})
 }
 

@@ -76,6 +76,8 @@ func (c *Cluster) sortNodes(specs []kind.NodeSpec) {
 	c.Wanted, c.Surplus = nodesOf(specs, active)
 	c.All = slices.Concat(c.Wanted, c.Surplus)
 	for _, n := range c.All {
+		n.Sharded = slices.Contains(c.ShardedRoles, n.Spec.Role)
+
 		switch role := n.Spec.Role; {
 		case role == c.ControlRole:
 			c.Control.add(n)

@@ -15,6 +15,8 @@ type Node struct {
 	Standing
 	// Wanted is set if the spec asks for the node.
 	Wanted bool
+	// Sharded is set if the node's role keeps a share of the data.
+	Sharded bool
 	// Founder marks the control plane node that creates the cluster, or has created it.
 	Founder bool
 	// Unsettled is set by the kind while a surplus node may still be joining its group. It would
@@ -35,7 +37,7 @@ type Node struct {
 	group *Group
 }
 
-// Unhealthy reports whether a node of a group was seen not to serve.
+// Unhealthy reports whether a node of a group, or one with a share of the data, was seen not to serve.
 func (n *Node) Unhealthy() bool { return n.Symptoms.Unhealthy || n.Complaint.Unhealthy }
 
 // Troubled reports whether a member, or the cluster, has observed that something is wrong with it.

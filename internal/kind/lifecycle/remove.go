@@ -14,15 +14,16 @@ import (
 const MaxLeaving = 40
 
 // Leaving returns the surplus nodes that the leader of a group should remove now, and records that. Those that are
-// gone come first, and at most one is of the group itself.
+// gone come first, and at most one is of the group itself or has a share of the data.
 func (c *Cluster) Leaving(g *Group) Nodes {
 	free := c.InCharge(g, c.Surplus).Where(remover{c}.mayLeave)
 	gone := func(n *Node) bool { return n.Health.Gone() }
 	leaving := slices.Concat(free.Where(gone), free.Where(func(n *Node) bool { return !gone(n) }))
 
-	own := leaving.Where(func(n *Node) bool { return !isWorker(n) })
+	goesAlone := func(n *Node) bool { return !isWorker(n) || n.Sharded }
+	own := leaving.Where(goesAlone)
 	next := cmp.Or(own.First(gone), own.First(func(n *Node) bool { return n.Exit.Granted() }), own.First(func(*Node) bool { return true }))
-	leaving = leaving.Where(func(n *Node) bool { return isWorker(n) || n == next })
+	leaving = leaving.Where(func(n *Node) bool { return !goesAlone(n) || n == next })
 
 	for _, n := range leaving[:min(len(leaving), MaxLeaving)] {
 		c.Budget.release(n)
@@ -57,6 +58,8 @@ func (c remover) obstacle(n *Node) string {
 		return "its successor " + successor.Spec.Name
 	case c.Budget.isHeldByBackup(n) && isUseful(n):
 		return "the backup that it is taking"
+	case c.missingShard(n) != nil && servesShard(n):
+		return c.missingShard(n).Spec.Name + ", which has other copies of its data"
 	case c.Restoring && isUseful(n):
 		return "the restore"
 	case census(c).isUnnoted() && isUseful(n):

@@ -50,6 +50,10 @@ func (c servicer) departure(n *Node) error {
 
 // restartRisk is nil if the restart only has to wait for its turn.
 func (c servicer) restartRisk(n *Node) error {
+	if other := c.missingShard(n); other != nil && !c.Budget.CouldSpare(n) {
+		return model.Errorf(model.CodeStateError, "some data would be unavailable while %s restarts, because %s does not work", n.Spec.Name, other.Spec.Name).
+			WithAction("mend that node first, or accept the outage with --force")
+	}
 	if !n.Voter || c.Budget.CouldSpare(n) {
 		return nil
 	}
@@ -71,6 +75,9 @@ func (c servicer) replaceRisk(n *Node) error {
 	case !warden.Responsive() || lacksMajority(warden, failed):
 		return model.Errorf(model.CodeStateError, "no node can join cluster %s while %s does not work", name, c.Quorum).
 			WithAction("restart the failed nodes; if they are lost, run 'pleiad cluster recover %s'", name)
+	case n.Member && c.missingShard(n) != nil && !c.Budget.CouldSpare(n):
+		return model.Errorf(model.CodeStateError, "some data would be unavailable without %s, because %s does not work", n.Spec.Name, c.missingShard(n).Spec.Name).
+			WithAction("restart or replace that node first")
 	case n.Voter && !c.Budget.CouldSpare(n):
 		return model.Errorf(model.CodeStateError, "%s needs %s for its quorum, because %s", c.Quorum, n.Spec.Name, weakness(n)).
 			WithAction("restart or replace that node first")

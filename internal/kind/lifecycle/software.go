@@ -45,6 +45,8 @@ type Traits struct {
 	// Endpoint is the URL of the cluster's API, and Port its port.
 	Endpoint string
 	Port     int
+	// ShardedRoles are the roles whose nodes each have a share of the data.
+	ShardedRoles []string
 	// Removal is the operation that removes nodes.
 	Removal string
 
@@ -103,7 +105,7 @@ type Standing struct {
 type Symptoms struct {
 	// Cause is what is wrong, e.g. "its kubelet is not running", or empty.
 	Cause string
-	// Unhealthy is set if a node of a group does not serve.
+	// Unhealthy is set if a node of a group, or one with a share of the data, does not serve.
 	Unhealthy bool
 	// Permanent is set if the cause will not go away by itself.
 	Permanent bool

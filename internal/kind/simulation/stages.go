@@ -223,7 +223,11 @@ func (c *cluster) backUp() (string, error) {
 		return "", err
 	}
 	result := "on " + w.ByID(node).VM.Name
-	spec.Backup = &model.RunningBackup{BackupID: backupID, NodeID: node}
+	if len(origin.Parts) > 0 {
+		result = "in " + model.Count(len(origin.Parts)+1, "part")
+	}
+
+	spec.Backup = &model.RunningBackup{BackupID: backupID, NodeID: node, PartNodeIDs: origin.Parts}
 	err = c.settle(func() bool { return c.uploaded || restorer.BackupFailure(w.View) != nil })
 	if failure := restorer.BackupFailure(w.View); failure != nil {
 		return result, failure

@@ -92,7 +92,7 @@ func (l *list) addDisruption(cl *model.Cluster, d model.Disruption) {
 // obstacle returns the title of the operation that another one is waiting for, or "".
 func (l list) obstacle(cl *model.Cluster, o model.ClusterOperation) string {
 	isHeld := func(d model.Disruption) bool {
-		return !d.Granted() && slices.Contains(o.Nodes, d.Node) && cl.Backup != nil && cl.Backup.NodeID == d.NodeID
+		return !d.Granted() && slices.Contains(o.Nodes, d.Node) && cl.Backup.Involves(d.NodeID)
 	}
 	backup := l.find(model.OpCreateBackup)
 	if backup != nil && cl.Disruptions.First(isHeld) != nil {
@@ -112,7 +112,7 @@ func (l list) obstacle(cl *model.Cluster, o model.ClusterOperation) string {
 			return other.Title
 		}
 	}
-	if backup != nil && cl.Restart != nil && cl.Restart.NodeID == cl.Backup.NodeID {
+	if backup != nil && cl.Restart != nil && cl.Backup.Involves(cl.Restart.NodeID) {
 		return backup.Title
 	}
 	return ""

@@ -47,7 +47,7 @@ type Files struct {
 	replica string
 	peers   Peers
 	queue   *reconcile.Queue
-	writing sync.Map // has the ids of the backups that are being written
+	writing sync.Map // has the names of the files that are being written
 	damaged sync.Map // has the times at which Export has run into damage, by id
 }
 
@@ -63,12 +63,17 @@ func folderOf(b *model.ClusterBackup) string {
 	return "clusters/" + b.ID
 }
 
-func (f *Files) file(b *model.ClusterBackup) (blob.Encrypted, error) {
+func (f *Files) file(b *model.ClusterBackup, part int) (blob.Encrypted, error) {
 	s, err := store.Lookup(f.Store, Secrets, b.ID, model.CodeBackupNotFound)
 	if err != nil {
 		return blob.Encrypted{}, err
 	}
-	file := blob.Encrypted{In: f.dir, Name: folderOf(b) + "/data", Key: s.Key}
+
+	file := blob.Encrypted{In: f.dir}
+	if file.Name, file.Key, err = partFile(b, part, s.Key); err != nil {
+		return blob.Encrypted{}, err
+	}
+
 	if b.BucketID != "" {
 		file.In, err = f.buckets.Open(b.BucketID)
 	}
@@ -76,8 +81,8 @@ func (f *Files) file(b *model.ClusterBackup) (blob.Encrypted, error) {
 }
 
 // write stores r up to its end, which comes after at most so many bytes.
-func (f *Files) write(ctx context.Context, b *model.ClusterBackup, most int64, r io.Reader) error {
-	file, err := f.file(b)
+func (f *Files) write(ctx context.Context, b *model.ClusterBackup, part int, most int64, r io.Reader) error {
+	file, err := f.file(b, part)
 	if err != nil {
 		return err
 	}
@@ -85,33 +90,48 @@ func (f *Files) write(ctx context.Context, b *model.ClusterBackup, most int64, r
 		file.In = bucket.ForFilesOf(most)
 	}
 
-	if _, busy := f.writing.LoadOrStore(b.ID, true); busy {
+	if _, busy := f.writing.LoadOrStore(file.Name, true); busy {
 		return model.Errorf(model.CodeConcurrentTask, "the server is already receiving backup %s", b.ID)
 	}
-	defer f.writing.Delete(b.ID)
+	defer f.writing.Delete(file.Name)
 	return file.Put(ctx, r)
 }
 
-// read decrypts a file. It fails if the file was changed or truncated.
+// read decrypts all parts of a backup. It fails if a file was changed or truncated.
 func (f *Files) read(ctx context.Context, b *model.ClusterBackup, w io.Writer) error {
-	file, err := f.file(b)
+	for part := range partsOf(b) {
+		if err := f.readPart(ctx, b, part, w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *Files) readPart(ctx context.Context, b *model.ClusterBackup, part int, w io.Writer) error {
+	file, err := f.file(b, part)
 	if err != nil {
 		return err
 	}
+
 	size, err := file.Copy(ctx, w)
-	if err == nil && size != b.Size {
-		return fmt.Errorf("the file of backup %s has %d of %d bytes", b.ID, size, b.Size)
+	if want := partsOf(b)[part].Size; err == nil && size != want {
+		return fmt.Errorf("the file of backup %s has %d of %d bytes", b.ID, size, want)
 	}
 	return explainMissing(b, err)
 }
 
-// find returns nil if a backup's file exists.
+// find returns nil if all of a backup's files exist.
 func (f *Files) find(ctx context.Context, b *model.ClusterBackup) error {
-	file, err := f.file(b)
-	if err != nil {
-		return err
+	for part := range partsOf(b) {
+		file, err := f.file(b, part)
+		if err != nil {
+			return err
+		}
+		if err := file.Check(ctx); err != nil {
+			return explainMissing(b, err)
+		}
 	}
-	return explainMissing(b, file.Check(ctx))
+	return nil
 }
 
 func explainMissing(b *model.ClusterBackup, err error) error {
@@ -162,17 +182,32 @@ func (f *Files) obtain(ctx context.Context, b *model.ClusterBackup) error {
 }
 
 func (f *Files) fetch(ctx context.Context, b *model.ClusterBackup, replica string) error {
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout+time.Duration(b.Size/slowestFetch)*time.Second)
+	return f.download(ctx, replica, b.ID, b.Size, func(ctx context.Context, body io.Reader) error {
+		for part, p := range partsOf(b) {
+			if err := f.write(ctx, b, part, p.Size, exactly(p.Size, body)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// download passes a backup, or a part of it, from another replica to a function that stores it.
+func (f *Files) download(ctx context.Context, replica, id string, size int64, keep func(context.Context, io.Reader) error) error {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout+time.Duration(size/slowestFetch)*time.Second)
 	defer cancel()
+
 	from, err := store.Replicas.Get(f.Store, replica)
 	if err != nil {
 		return err
 	}
-	body, err := f.peers.BackupFile(ctx, from.Endpoints, b.ID)
+	body, err := f.peers.BackupFile(ctx, from.Endpoints, id)
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.write(ctx, b, b.Size, exactly(b.Size, body)), body.Close())
+
+	err = keep(ctx, body)
+	return errors.Join(err, body.Close())
 }
 
 // run fetches missing files and deletes those of deleted backups until ctx ends. Every replica

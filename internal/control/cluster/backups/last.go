@@ -96,20 +96,25 @@ func (l last) begin(tx *store.Tx, cl *model.Cluster, task *model.Task) error {
 
 	cl.Backup.Last = true
 	cl.Backup.HoldsUntil = max(cl.Backup.HoldsUntil, l.Now()+lastLimit.Milliseconds())
-	if err := l.instruct(tx, cl.Backup); err != nil {
-		return err
+	for _, id := range cl.Backup.NodeIDs() {
+		if err := l.instruct(tx, cl.Backup, id); err != nil {
+			return err
+		}
 	}
 	return l.keepWaiting(tx, cl, task)
 }
 
-// instruct puts a backup's steps at the end of its node's plan.
-func (l last) instruct(tx *store.Tx, running *model.RunningBackup) error {
+// instruct puts a backup's steps at the end of a node's plan.
+func (l last) instruct(tx *store.Tx, running *model.RunningBackup, nodeID string) error {
+	own := *running
+	own.NodeID, own.PartNodeIDs = nodeID, nil
+
 	v := l.view
 	v.Cluster = v.Cluster.Clone()
-	v.Cluster.Backup = running
+	v.Cluster.Backup = &own
 	steps := l.kind.BackupSteps(v)
 
-	p, err := nodes.Plans.Get(tx, running.NodeID)
+	p, err := nodes.Plans.Get(tx, nodeID)
 	if err != nil || len(steps) == 0 {
 		return store.IgnoreNotFound(err) // see lastFailure
 	}
@@ -176,12 +181,25 @@ func (c *Core) concludeLast(tx *store.Tx, cl *model.Cluster, b *model.ClusterBac
 // lastFailure returns why a cluster must stop waiting for its last backup, or nil. It needs no kind, so that nothing can keep
 // a deletion waiting.
 func (c *Core) lastFailure(running *model.RunningBackup) *model.Error {
-	vm, err := store.VMs.Get(c.Store, running.NodeID)
 	switch {
 	case c.Now() >= running.HoldsUntil:
 		return model.Errorf(model.CodeNodeNotReporting, "it did not end in time")
 	case running.SavesVolumes: // that work notices its own failures
 		return nil
+	}
+
+	for _, id := range running.NodeIDs() {
+		if cause := c.nodeFailure(running, id); cause != nil && !hasSentPart(c.Store, running.BackupID, id) {
+			return cause
+		}
+	}
+	return nil
+}
+
+// nodeFailure is lastFailure for one of the backup's nodes.
+func (c *Core) nodeFailure(running *model.RunningBackup, id string) *model.Error {
+	vm, err := store.VMs.Get(c.Store, id)
+	switch {
 	case err != nil || vm.Deleting:
 		return model.Errorf(model.CodeNodeNotReporting, "the node that was taking it is gone")
 	case c.Clusters.Tracker.Silent(vm.ID, c.Now()) >= lastSilence.Milliseconds():

@@ -80,7 +80,7 @@ func (c *Core) planIn(k kind.Restorer, v kind.View) (draft, error) {
 	// During an upgrade, the node can have another image than its cluster.
 	node := v.Nodes[slices.IndexFunc(v.Nodes, func(n kind.Node) bool { return n.VM.ID == hidden.NodeID })]
 	method := k.BackupMethod(cmp.Or(node.Image, v.Image))
-	b.Format = method.Format
+	b.Format, b.Parts = method.Format, newParts(hidden.NodeID, hidden.Origin.Parts)
 	return draft{BackupMethod: method, backup: b, hidden: hidden}, nil
 }
 
@@ -124,20 +124,25 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 		return cmp.Or[error](tasks.Admit(tx, cl, opCreate),
 			model.Errorf(model.CodeStateError, "cluster %s is being created, restored, converted or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl)))
 	}
-	if leaving := cl.Disruptions.Departure(d.hidden.NodeID); leaving.Granted() {
-		return model.Errorf(model.CodeStateError, "no node can take a backup while %s", leaving).
-			WithAction("try again when 'pleiad node list %s' shows a node that is Ready", cl.Name)
+
+	running := &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, PartNodeIDs: d.hidden.Origin.Parts, SkipsVolumes: d.skipsVolumes}
+	for _, id := range running.NodeIDs() {
+		if leaving := cl.Disruptions.Departure(id); leaving.Granted() {
+			return model.Errorf(model.CodeStateError, "no node can take a backup while %s", leaving).
+				WithAction("try again when 'pleiad node list %s' shows a node that is Ready", cl.Name)
+		}
 	}
+
 	if cl.Backup != nil {
-		running, err := store.ClusterBackups.Get(tx, cl.Backup.BackupID)
+		other, err := store.ClusterBackups.Get(tx, cl.Backup.BackupID)
 		if err != nil {
 			return err
 		}
-		if !running.Scheduled {
-			return model.Errorf(model.CodeConcurrentTask, "backup %s of cluster %s is still running", running.Name, cl.Name).
-				WithAction("wait for it, or cancel it with 'pleiad cluster backup delete %s'", running.ID)
+		if !other.Scheduled {
+			return model.Errorf(model.CodeConcurrentTask, "backup %s of cluster %s is still running", other.Name, cl.Name).
+				WithAction("wait for it, or cancel it with 'pleiad cluster backup delete %s'", other.ID)
 		}
-		if err := remove(tx, c.Contents, running.ID, nil); err != nil {
+		if err := remove(tx, c.Contents, other.ID, nil); err != nil {
 			return err
 		}
 	}
@@ -152,7 +157,8 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 			return err
 		}
 	}
-	cl.Backup = &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, BaseID: b.BaseID, SkipsVolumes: d.skipsVolumes}
+
+	running.BaseID, cl.Backup = b.BaseID, running
 	if !b.Scheduled {
 		cl.Backup.TaskID, cl.Backup.HoldsUntil = d.taskID, c.Now()+holdLimit.Milliseconds()
 	}

@@ -44,7 +44,7 @@ func toldToDownload(r store.Reader, nodeID, id string) (bool, error) {
 	return slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Downloads() == id }), nil
 }
 
-// ExportBackup writes a backup for its owner or for another replica.
+// ExportBackup writes a backup for its owner.
 func (s *Service) ExportBackup(ctx context.Context, id string, w io.Writer) error {
 	return s.Files.Export(ctx, id, w)
 }

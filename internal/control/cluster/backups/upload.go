@@ -32,6 +32,9 @@ func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int6
 	if err != nil {
 		return err
 	}
+	if len(b.Parts) > 0 {
+		return s.StreamBackup(ctx, nodeID, id, exactly(size, r))
+	}
 	if b.Size != 0 && b.Size != size {
 		return model.Errorf(model.CodeInvalidEntity, "Content-Length must be %d, as in the first attempt (was %d)", b.Size, size)
 	}
@@ -39,7 +42,7 @@ func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int6
 	if err != nil {
 		return err
 	}
-	if err := s.Files.write(ctx, b, size, exactly(size, r)); err != nil {
+	if err := s.Files.write(ctx, b, 0, size, exactly(size, r)); err != nil {
 		return s.Buckets.Conceal(err)
 	}
 	return s.complete(ctx, nodeID, b, size, displaced)
@@ -51,6 +54,15 @@ func (s *Service) StreamBackup(ctx context.Context, nodeID, id string, r io.Read
 	if err != nil {
 		return err
 	}
+
+	part := partOf(b, nodeID)
+	if p := partsOf(b)[part]; isReceived(p) { // the node has missed the answer
+		if _, err := io.Copy(io.Discard, r); err != nil {
+			return err
+		}
+		return s.completePart(ctx, nodeID, b, p.Size, nil)
+	}
+
 	most, err := s.largestStream(nodeID, b)
 	if err != nil {
 		return err
@@ -68,10 +80,31 @@ func (s *Service) StreamBackup(ctx context.Context, nodeID, id string, r io.Read
 		}
 		return err
 	}}
-	if err := s.Files.write(ctx, b, most, content); err != nil {
+	if err := s.Files.write(ctx, b, part, most, content); err != nil {
 		return s.Buckets.Conceal(err)
 	}
-	return s.complete(ctx, nodeID, b, content.size, displaced)
+	return s.completePart(ctx, nodeID, b, content.size, displaced)
+}
+
+// completePart records what a node has stored, and completes the backup if no other part is missing.
+func (s *Service) completePart(ctx context.Context, nodeID string, b *model.ClusterBackup, size int64, displaced []*model.ClusterBackup) error {
+	if len(b.Parts) == 0 {
+		return s.complete(ctx, nodeID, b, size, displaced)
+	}
+
+	whole, err := s.receivePart(ctx, nodeID, b.ID, size)
+	if err != nil {
+		return errors.Join(err, s.discardIfCanceled(ctx, b))
+	}
+	if whole == nil {
+		return nil
+	}
+
+	displaced, err = s.reserve(ctx, nodeID, *whole, size)
+	if err != nil {
+		return err
+	}
+	return s.complete(ctx, nodeID, whole, whole.Size, displaced)
 }
 
 // largestStream returns a size that a node's backup will not exceed. It decides the size of the parts in a
@@ -98,6 +131,7 @@ func (s *Service) complete(ctx context.Context, nodeID string, stored *model.Clu
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 	defer s.Files.queue.Add(stored.ID)
+
 	err := s.Update(ctx, func(tx *store.Tx) error {
 		b, err := assigned(tx, nodeID, stored.ID)
 		if err != nil {
@@ -119,12 +153,21 @@ func (s *Service) complete(ctx context.Context, nodeID string, stored *model.Clu
 		s.displace(ctx, displaced)
 		return nil
 	}
-	return errors.Join(err, s.Update(ctx, func(tx *store.Tx) error {
+	return errors.Join(err, s.discardIfCanceled(ctx, stored))
+}
+
+// discardIfCanceled deletes a file that was stored after its backup's record had been deleted.
+func (s *Service) discardIfCanceled(ctx context.Context, stored *model.ClusterBackup) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	defer s.Files.queue.Add(stored.ID)
+
+	return s.Update(ctx, func(tx *store.Tx) error {
 		if _, err := store.ClusterBackups.Get(tx, stored.ID); !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
 		return buckets.Discard(tx, stored.BucketID, folderOf(stored))
-	}))
+	})
 }
 
 // displace deletes the backups whose room a complete one has taken. If that fails, the next backup
@@ -142,19 +185,26 @@ func (s *Service) displace(ctx context.Context, displaced []*model.ClusterBackup
 	}
 }
 
-// reserve counts a backup against its project's limit, and returns those that must make room for it.
+// reserve counts a node's part of a backup against its project's limit, and returns those that must make room for it.
 // It records the size before it adds up all sizes, so that concurrent uploads see each other.
 func (s *Service) reserve(ctx context.Context, nodeID string, incoming model.ClusterBackup, size int64) ([]*model.ClusterBackup, error) {
 	limit, err := s.Buckets.Limit(incoming.BucketID)
 	if err != nil {
 		return nil, err
 	}
+
+	var otherParts int64
 	err = s.Update(ctx, func(tx *store.Tx) error {
 		b, err := assigned(tx, nodeID, incoming.ID)
 		if err != nil {
 			return err
 		}
-		b.Size, b.ReceivedTime = min(size, limit), s.Now() // a false size must not overflow the sum
+
+		part, counted := partOf(b, nodeID), min(size, limit) // a false size must not overflow the sum
+		if !isReceived(partsOf(b)[part]) {
+			setSize(b, part, counted)
+		}
+		otherParts, b.ReceivedTime = b.Size-partsOf(b)[part].Size, s.Now()
 		return store.ClusterBackups.Put(tx, b)
 	})
 	if err != nil {
@@ -165,7 +215,7 @@ func (s *Service) reserve(ctx context.Context, nodeID string, incoming model.Clu
 		return nil, err
 	}
 	others := slices.DeleteFunc(slices.Clone(all), func(b *model.ClusterBackup) bool { return b.ID == incoming.ID || b.BucketID != incoming.BucketID })
-	incoming.Size = size
+	incoming.Size = otherParts + size
 	displaced, cause := backuproom.Make(&incoming, others, limit)
 	if cause != nil {
 		return nil, errors.Join(cause, s.Update(ctx, func(tx *store.Tx) error { return s.fail(tx, incoming.ID, cause) }))
@@ -179,7 +229,7 @@ func assigned(r store.Reader, nodeID, id string) (*model.ClusterBackup, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cl.Backup == nil || cl.Backup.BackupID != id || cl.Backup.NodeID != nodeID {
+	if !cl.Backup.Involves(nodeID) || cl.Backup.BackupID != id {
 		return nil, model.Errorf(model.CodeAccessForbidden, "node %s is not taking backup %q", nodeID, model.Clip(id))
 	}
 	return store.ClusterBackups.Get(r, id)

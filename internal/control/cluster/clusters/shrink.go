@@ -8,6 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/cluster/datadisks"
 	"github.com/pleiad/pleiad/internal/control/infra/vms"
+	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
 )
@@ -45,6 +46,10 @@ func (r *resize) shrink(ctx context.Context, named []string) error {
 	if err := r.kind.Validate(r.after, img.Node); err != nil {
 		return err
 	}
+	if err := r.checkShards(); err != nil {
+		return err
+	}
+
 	steps := r.kind.Removal(r.after)
 	if r.before.TaskID != "" { // the nodes of the superseded resize may still be joining
 		steps = slices.Concat([]string{stepCreateVMs}, r.kind.Steps(r.after), steps)
@@ -54,6 +59,20 @@ func (r *resize) shrink(ctx context.Context, named []string) error {
 		tx.Frees()
 		return r.commit(tx)
 	})
+}
+
+// checkShards refuses to leave too few nodes for sharded data.
+func (r *resize) checkShards() error {
+	sharded, ok := r.kind.(kind.Sharded)
+	if !ok || !sharded.IsSharded(r.before, r.group) {
+		return nil
+	}
+
+	v, err := r.View(r.before)
+	if err != nil {
+		return err
+	}
+	return sharded.CheckShrink(v, r.after)
 }
 
 // candidate is a node that may be removed.

@@ -165,11 +165,24 @@ func (s situation) obstructed(n node) step {
 		WithAction("ask an operator to bring host %s back; if it is lost for good, run 'pleiad cluster recover NAME --backup BACKUP'", o.host)}
 }
 
-// replicated reports whether another node of the same group can give a node its data.
+// replicated reports whether other nodes can give a node its data. One of the same group is enough, unless the data is sharded.
 func (s situation) replicated(n node) bool {
+	if n.disk.Data.Sharded {
+		return s.hasOtherShards(n)
+	}
 	return slices.ContainsFunc(s.nodes, func(other node) bool {
 		return other.vm.Pool == n.vm.Pool && s.holdsData(other) && !other.hostSilent
 	})
+}
+
+// hasOtherShards reports whether a node's share is the only one that is missing. Any other node may have its last copies.
+func (s situation) hasOtherShards(n node) bool {
+	others := slices.DeleteFunc(slices.Clone(s.nodes), func(o node) bool {
+		return o.vm.ID == n.vm.ID || o.disk == nil || !o.disk.Data.Sharded
+	})
+	isMissing := func(o node) bool { return !s.holdsData(o) || o.hostSilent }
+
+	return len(others) > 0 && !slices.ContainsFunc(others, isMissing)
 }
 
 func (s situation) holdsData(n node) bool {

@@ -15,6 +15,12 @@ func TestNext(t *testing.T) {
 		return &model.Task{State: model.TaskError, EndTime: ago(d), Steps: []model.Step{{Errors: []model.Error{{Code: code}}}}}
 	}
 	alone := func(s *situation) { s.nodes = nil }
+	shard := func(s *situation, n *node) {
+		for _, other := range s.nodes {
+			other.disk.Data.Sharded = true
+		}
+		n.disk.Data.Sharded, n.obstacle = true, silentFor(lostAfter)
+	}
 	for _, c := range []struct {
 		name    string
 		change  func(s *situation, n *node)
@@ -41,6 +47,11 @@ func TestNext(t *testing.T) {
 		}, none, model.CodeHostUnreachable},
 		{"a lost host and a peer with data from before a restore", func(s *situation, n *node) {
 			s.generation, n.obstacle = 1, silentFor(lostAfter)
+		}, none, model.CodeHostUnreachable},
+		{"a lost share", shard, create, ""},
+		{"a lost share and a second one", func(s *situation, n *node) {
+			s.nodes = append(s.nodes, node{vm: &model.VM{}, disk: &model.Disk{State: model.DiskDetached}})
+			shard(s, n)
 		}, none, model.CodeHostUnreachable},
 		{"a new orphan", func(_ *situation, n *node) { n.obstacle = &obstacle{since: ago(lostAfter)} }, none, ""},
 		{"an orphan that stays", func(_ *situation, n *node) { n.obstacle = &obstacle{since: ago(heldFor)} }, none, model.CodeStateError},

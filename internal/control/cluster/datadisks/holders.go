@@ -78,10 +78,15 @@ func recordIn(tx *store.Tx, was *model.Cluster, nodes []*model.VM, holders []kin
 // unrecorded returns corrected copies of the disks whose record does not say what their nodes hold.
 func unrecorded(cl *model.Cluster, nodes []*model.VM, holders []kind.Holder, all []*model.Disk) (corrected []*model.Disk) {
 	for _, v := range nodes {
-		holds := slices.ContainsFunc(holders, func(h kind.Holder) bool { return h.NodeID == v.ID })
+		holder := slices.IndexFunc(holders, func(h kind.Holder) bool { return h.NodeID == v.ID })
 		at := slices.IndexFunc(all, func(d *model.Disk) bool { return slices.Contains(d.VMs, v.ID) }) // it may be promised to a successor
-		data := model.DiskData{Generation: generationOf(cl), Group: v.Pool}
-		if holds && at >= 0 && all[at].Data != data {
+		if holder < 0 || at < 0 {
+			continue
+		}
+
+		h := holders[holder]
+		data := model.DiskData{Empty: h.Shed, Generation: generationOf(cl), Group: v.Pool, Sharded: h.Sharded}
+		if all[at].Data != data {
 			d := *all[at]
 			d.Data = data
 			corrected = append(corrected, &d)

@@ -58,5 +58,6 @@ func addHost(r store.Reader, n *kind.Node, now int64) {
 
 	off := model.ConditionOf(n.VM.Conditions, vms.ConditionPoweredOff)
 	n.HostSilent = !h.Answers() || off.Status == "False" && now-off.Time >= hosts.OrphanAfter.Milliseconds()
+	n.Zone = h.AvailabilityZone
 	n.HostRestarts, n.BootsSlowly, n.HostSpreads = h.Facts.RestartsVMs, h.Facts.BootsSlowly, h.Facts.Machines > 1
 }
