@@ -72,6 +72,17 @@ targets:
     minutes: 20
     paths: kinds/postgresql/ +folder +data test/e2e/largedata_
 
+  - target: test-cassandra
+    shows: Cassandra keeps each acknowledged write through the loss of a node or a disk, resizes, and an upgrade from 5.0.6; a copy is equal
+    protects: data
+    days: 14
+    paths: kinds/cassandra/ +folder +data test/e2e/cassandra_
+    parts:
+      - {name: losses, minutes: 18, with: {RUN: TestCassandra/losses}}
+      - {name: sizes, minutes: 18, with: {RUN: TestCassandra/sizes}}
+      - {name: upgrade, minutes: 12, with: {RUN: TestCassandra/upgrade}}
+      - {name: operation, minutes: 15, with: {RUN: TestCassandra/operation}}
+
   - target: test-databases
     shows: PostgreSQL and Valkey keep their data through full disks, damaged files, hangs, partitions and changes
     protects: data
@@ -432,6 +443,7 @@ targets:
     parts:
       - {name: postgresql, minutes: 18, check: kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: 'TestKinds\b'}}
       - {name: valkey, minutes: 12, check: kinds/valkey/, with: {KINDS: kinds/valkey, RUN: 'TestKinds\b'}}
+      - {name: cassandra, minutes: 20, computes: true, check: kinds/cassandra/, with: {KINDS: kinds/cassandra, RUN: 'TestKinds\b'}}
       - {name: swarm, minutes: 12, check: kinds/swarm/, with: {KINDS: kinds/swarm, RUN: 'TestKinds\b'}}
       - {name: nomad, minutes: 14, check: kinds/nomad/, with: {KINDS: kinds/nomad, RUN: 'TestKinds\b'}}
       - {name: spark, minutes: 15, check: kinds/spark/, with: {KINDS: kinds/spark, RUN: 'TestKinds\b'}}

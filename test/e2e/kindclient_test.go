@@ -133,6 +133,34 @@ func (c *kindClient) keepWriting(t *testing.T) (stop func()) {
 	return stop
 }
 
+// keepRunning starts a script that creates /running, and ends once that is deleted. stop does that, and returns the script's output.
+func (c *kindClient) keepRunning(t *testing.T, script string, args ...string) (stop func() string) {
+	t.Helper()
+
+	var (
+		runner sync.WaitGroup
+		out    string
+		err    error
+	)
+	runner.Go(func() { out, err = c.try(t.Context(), "", script, args...) })
+	t.Cleanup(runner.Wait)
+
+	marker := filepath.Join(c.root, "running")
+	eventually(t, script+" runs", 2*time.Minute, func() (bool, string) {
+		_, missing := os.Stat(marker)
+		return missing == nil, fmt.Sprint(missing)
+	})
+
+	return func() string {
+		t.Helper()
+
+		check(t, os.Remove(marker))
+		runner.Wait()
+		check(t, err)
+		return out
+	}
+}
+
 func (c *kindClient) snapshot() map[string]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -74,8 +74,8 @@ var Types = []Type{
 		Action:  "undo the change that the message names",
 	},
 	{
-		Name: "WritesPossible", Of: "[PostgreSQL cluster](../use/postgresql-admin.md#what-healthy-means)",
-		Meaning: "Commits wait for a standby, or the transaction ids are running out. It appears when that first happens, like the next three.",
+		Name: "WritesPossible", Of: "[PostgreSQL cluster](../use/postgresql-admin.md#what-healthy-means), Cassandra cluster",
+		Meaning: "Commits wait for a standby or a quorum, or the transaction ids are running out. It appears when that first happens, like the next five.",
 	},
 	{
 		Name: "StandbysAdvance", Of: "PostgreSQL cluster",
@@ -88,6 +88,14 @@ var Types = []Type{
 	{
 		Name: "MemoryLeft", Of: "[Valkey cluster](../use/valkey.md#full-memory)",
 		Meaning: "The keys take 90% of `maxMemory` or more, and none can be evicted. At the limit, writes fail.",
+	},
+	{
+		Name: "DataReplicated", Of: "[Cassandra cluster](../use/cassandra.md#lost-nodes-and-upgrades)",
+		Meaning: "A keyspace has too few copies, or a member that is down belongs to no node.",
+	},
+	{
+		Name: "DataRepaired", Of: "Cassandra cluster",
+		Meaning: "A node's last repair has failed.",
 	},
 	{
 		Name: "NodeResources", Of: "cluster",

@@ -1,0 +1,6 @@
+#!/bin/sh
+set -e
+. /usr/local/lib/cassandra/node.sh
+. /usr/local/lib/cassandra/ring.sh
+
+fewest

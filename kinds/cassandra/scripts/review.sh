@@ -1,0 +1,37 @@
+#!/bin/sh
+set -e
+. /usr/local/lib/cassandra/node.sh
+. /usr/local/lib/cassandra/accounts.sh
+
+nodes=$(members)
+users=$(keyspaces)
+
+for keyspace in $users; do
+  copies=$(copies_of "$keyspace")
+  if [ "${copies:-0}" -lt "$(copies_for "$nodes")" ]; then
+    echo "DataReplicated: keyspace $keyspace has a replication factor of ${copies:-0}, so the loss of a node can cost data;" \
+      "raise it by one at a time with ALTER KEYSPACE, and run the action repair on each node after each step"
+  elif [ "$copies" -gt "$nodes" ]; then
+    echo "DataReplicated: keyspace $keyspace has a replication factor of $copies, and the cluster only $nodes nodes; add nodes, or lower it"
+  fi
+done
+
+known="$SERVERS $WORKERS $(echo "$PLEIAD_ROSTER" | cut -d ' ' -f 2 | xargs)"
+ask UnreachableNodes,EndpointToHostId "(.EndpointToHostId | keys) as \$ring | .UnreachableNodes - (\"$known\" | split(\" \")) | .[] | select(IN(\$ring[]))
+  | \"DataReplicated: the member \\(.) is down and belongs to no node; if no node is being replaced, run the action remove-lost-members\""
+
+if ! repairs=$(CQL_SECONDS=5 rows 2>/dev/null <<CQL
+CONSISTENCY QUORUM;
+INSERT INTO pleiad.health (node) VALUES ('$NAME');
+SELECT JSON host FROM pleiad.repairs WHERE failed = true ALLOW FILTERING;
+CQL
+); then
+  echo "WritesPossible: a write does not reach a quorum; see which nodes are down or have a full disk with 'pleiad cluster check'"
+  own_tables | CQL_SECONDS=3 cql >/dev/null 2>&1 || true # a user may have dropped them
+  exit
+fi
+
+for host in $(echo "$repairs" | jq --raw-output .host); do
+  ask HostIdToEndpoint ".HostIdToEndpoint[\"$host\"] | values
+    | \"DataRepaired: the last repair on \\(.) has failed, and deleted rows can return without one; run the action repair on that node to see why\""
+done

@@ -1,0 +1,8 @@
+#!/bin/sh
+set -e
+. /usr/local/lib/cassandra/node.sh
+
+live=$(ask LiveNodes '.LiveNodes[]')
+echo "$PLEIAD_ROSTER" | while read -r name address _; do
+  echo "$live" | grep -qxF "$address" || echo "$name"
+done
