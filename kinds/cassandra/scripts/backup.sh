@@ -29,4 +29,4 @@ cd /data/cassandra/data
 find -- */*/snapshots/"$tag" -maxdepth 1 -type f ! -name schema.cql ! -name '*-SAI+*' \( ! -path 'pleiad/*' -o -path 'pleiad/marks-*' \) |
   sed 's,/manifest.json$,/~,' | LC_ALL=C sort | sed 's,/~$,/manifest.json,' >"$folder/files"
 
-tar --create --transform "s,^,$NAME/,; s,/snapshots/$tag/,/," --directory "$folder" schema.cql --directory "$PWD" --files-from "$folder/files"
+tar --create --transform "s,^,$NAME/,;s,/snapshots/$tag/,/," --directory "$folder" schema.cql --directory "$PWD" --files-from "$folder/files"

@@ -83,7 +83,9 @@ cql_as() (
   cat >"$home/statements"
 
   HOME=$home SSL_CERTFILE=/etc/cassandra/tls/ca.pem cqlsh --ssl --credentials "$home/credentials" \
-    --connect-timeout 10 --request-timeout "${CQL_SECONDS:-60}" --file "$home/statements" "$3"
+    --connect-timeout 10 --request-timeout "${CQL_SECONDS:-60}" --file "$home/statements" "$3" >"$home/output" || exit
+
+  sed '1{/^WARNING: cqlsh was built against/d}' "$home/output"
 )
 
 # cql [HOST] runs the statements on the standard input as the superuser.
