@@ -32,7 +32,7 @@ func TestCassandra(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := database{newKindTrialOf(t, b, "../../kinds/cassandra", filepath.Join(*kindImages, c.image+".tar"))}
-			d.name, d.shape = c.name, map[string]int{"server": 3}
+			d.name, d.shape = c.name, map[string]int{"server": 3, "worker": 0}
 
 			stages := []kindStage{{"create", d.create}}
 			for _, m := range c.mishaps {

@@ -38,7 +38,10 @@ until is_serving 2>/dev/null; do
   sleep 1
 done
 
-scratch_cql() { HOME=$run cqlsh --request-timeout 600 --file /dev/stdin 127.0.0.1; }
+scratch_cql() {
+  cat >"$run/statements"
+  HOME=$run cqlsh --request-timeout 600 --file "$run/statements" 127.0.0.1
+}
 
 schema=$(read_schema "$PLEIAD_BACKUP_ID")
 { own_tables && echo "$schema"; } | scratch_cql >/dev/null
