@@ -41,6 +41,8 @@ type ClusterBackup struct {
 	Size int64 `json:"size"`
 	// Servers that have the file.
 	Replicas []string `json:"replicas,omitempty"`
+	// Set if each node has written its share of the data. A download has them in this order.
+	Parts []ClusterBackupPart `json:"parts,omitempty"`
 	// Values of the settings that the cluster had.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Numbers of nodes that a cluster from this backup gets, except for the workers.
@@ -88,6 +90,15 @@ func (v *ClusterBackup) UnmarshalJSON(data []byte) error {
 func (v ClusterBackup) MarshalJSON() ([]byte, error) {
 	type plain ClusterBackup
 	return v.others.marshal(plain(v))
+}
+
+// ClusterBackupPart is what one node adds to a backup of sharded data.
+type ClusterBackupPart struct {
+	NodeID string `json:"nodeId"`
+	// Bytes, compressed.
+	Size int64 `json:"size"`
+	// Server to which the node has sent it. It is empty until the whole part has arrived.
+	ReceivedBy string `json:"receivedBy,omitempty"`
 }
 
 // FileName returns a name for the backup's file.
