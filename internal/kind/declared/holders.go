@@ -32,7 +32,7 @@ func holders(c *cluster) (all []kind.Holder) {
 // hasRestoredData reports whether a node has caught up with the running restore or conversion, if there is one.
 func hasRestoredData(c *cluster, n *node) bool {
 	step := restoredStep(c.View.Cluster)
-	return step == "" || n.Wanted && (n.Done(step) || !n.Planned(step))
+	return step == "" || n.Done(step) || n.Wanted && !n.Planned(step)
 }
 
 // restoredStep returns the id of the step that waits until a node has the cluster's new data, or "" if there is none.

@@ -69,13 +69,17 @@ func shedSteps(c *cluster, n *node, in scope) []plan.Step {
 	return []plan.Step{step}
 }
 
-// mayTakeShard reports whether it is a node's turn to join, as far as sharded data is concerned.
-func mayTakeShard(c *cluster, n *node) bool {
+// hasTurnToJoin reports whether no other node must join first. Sharded nodes take turns across their groups.
+func hasTurnToJoin(c *cluster, n *node) bool {
+	if !n.Sharded {
+		return !c.roleOf(n).hasLeader() || n == c.groupOf(n).NextToJoin()
+	}
+
 	isPrepared := func(o *node) bool {
 		awaitsPredecessor := c.Predecessors(o).Any(func(p *node) bool { return p.Known })
 		return lifecycle.HasReported(o) && !c.awaitsDisk(o) && !awaitsPredecessor
 	}
-	return !n.Sharded || admitted(n) || c.MayTakeShard(n, isPrepared)
+	return admitted(n) || c.MayTakeShard(n, isPrepared)
 }
 
 // partNodes returns the ids of the nodes that add a part to the backup that the leader begins.

@@ -10,7 +10,9 @@ func (c *Cluster) missingShard(n *Node) *Node {
 	if !n.Sharded {
 		return nil
 	}
-	return c.All.First(func(o *Node) bool { return o != n && c.withholdsShard(o) })
+
+	successor := successorOf(c, n.Exit)
+	return c.All.First(func(o *Node) bool { return o != n && o != successor && c.withholdsShard(o) })
 }
 
 // withholdsShard reports whether a node has a share of the data, or is about to get one, and does not serve it.
@@ -51,6 +53,8 @@ func (c *Cluster) MayTakeShard(n *Node, isPrepared func(*Node) bool) bool {
 	waiting := c.Wanted.Where(func(o *Node) bool { return o.Sharded && !o.Known })
 	if successors := waiting.Where(c.withholdsShard); len(successors) > 0 {
 		waiting = successors
+	} else if c.All.Any(func(o *Node) bool { return o.Sharded && o.Member && !o.alive() }) {
+		return false
 	}
 
 	waiting = waiting.Where(func(o *Node) bool { return o == n || isPrepared(o) })
