@@ -13,7 +13,11 @@ import (
 // explore makes up a script while it plays it. Each seed leaves out some sorts of moves, which makes the others meet more often.
 func (in *installation) explore(seed uint64) result {
 	r := rand.New(rand.NewPCG(seed, 0))
-	p := pick(r, slices.Concat(profiles[:1], profiles[:3], profiles))
+	p := pick(r, slices.Concat(profiles[:1], profiles[:3], profiles[:5]))
+	if hasShards := seed%8 == 7; hasShards { // this leaves the runs of the other seeds as they are
+		p = profiles[5]
+	}
+
 	first := creation(p, pick(r, []int{1, 1, 1, 3, 3, 3, 5}), pick(r, []int{0, 0, 1, 2}))
 	s := chooseScene(p, r)
 

@@ -18,6 +18,7 @@ const (
 	ruleSuccessor = "successor"
 	ruleReason    = "reason"
 	ruleRefusal   = "refusal"
+	ruleShards    = "shards"
 	ruleTask      = "task"
 	ruleProgress  = "progress"
 	ruleOutcome   = "outcome"
@@ -96,6 +97,7 @@ func checkMove(w *world, before quorum) {
 	checkReasons(w)
 	checkFormat(w)
 	checkKeys(w)
+	checkShares(w)
 
 	after := w.quorum()
 	founding := after.voters > before.voters

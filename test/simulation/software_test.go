@@ -42,6 +42,8 @@ type software struct {
 	primary *node
 	// data is by the id of a data disk, or of a VM that has none. saved is by the id of a backup.
 	data, saved map[string]*write
+	// shares has the ids of the disks with a share of sharded data.
+	shares map[string]bool
 	// acknowledged is the last write that a client was told is safe.
 	acknowledged *write
 	writes       int
@@ -120,6 +122,10 @@ func (w *world) quorum() quorum {
 			q.working++
 		}
 	}
+
+	if w.profile.sharded {
+		return quorum{voters: 1, working: min(q.working, 1)}
+	}
 	return q
 }
 
@@ -134,6 +140,10 @@ func (w *world) elect() {
 		working := slices.DeleteFunc(slices.Clone(w.voters), func(n *node) bool { return !n.works() })
 		w.primary = slices.MaxFunc(working, func(a, b *node) int { return w.data[a.volume()].latest() - w.data[b.volume()].latest() })
 	}
+	if w.profile.sharded {
+		w.data[w.primary.volume()] = w.acknowledged
+	}
+
 	for _, n := range w.voters {
 		if n.works() {
 			w.data[n.volume()] = w.data[w.primary.volume()]

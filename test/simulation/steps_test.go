@@ -35,6 +35,8 @@ func effectOf(s plan.Step) effect {
 		return demote
 	case "remove":
 		return forget
+	case "shed":
+		return shed
 	case "leave":
 		return leave
 	case "settings":
@@ -92,6 +94,7 @@ func found(n *node, _ plan.Step) error {
 	n.w.dropVoters(func(o *node) bool { return o == n || o.deleted || o.vm.PowerOff || o.hasVanished() || !o.installed })
 	n.w.voters = append(n.w.voters, n)
 	n.installed, n.starting = true, true
+	takeShare(n)
 	return nil
 }
 
@@ -102,6 +105,7 @@ func join(n *node, _ plan.Step) error {
 		return errBlocked
 	default:
 		n.installed, n.starting, n.copying = true, true, true
+		takeShare(n)
 	}
 	return nil
 }
@@ -156,6 +160,7 @@ func forget(n *node, s plan.Step) error {
 		return errBlocked
 	}
 
+	forgetShare(subject, s)
 	subject.installed = false
 	n.w.dropVoters(func(o *node) bool { return o == subject })
 	return nil
@@ -212,7 +217,12 @@ func save(n *node, s plan.Step) error {
 		return errBlocked
 	}
 
-	n.w.saved[s.Transfer.BackupID] = n.w.data[n.volume()]
+	source := n
+	if n.w.profile.sharded { // the parts together have the whole log
+		source = n.w.primary
+	}
+
+	n.w.saved[s.Transfer.BackupID] = n.w.data[source.volume()]
 	n.w.app.savedObjects[s.Transfer.BackupID] = n.w.app.objects
 	return n.w.Backups.StreamBackup(context.Background(), n.vm.ID, s.Transfer.BackupID, strings.NewReader("data"))
 }
