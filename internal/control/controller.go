@@ -22,6 +22,7 @@ import (
 	"github.com/pleiad/pleiad/internal/control/base/usage"
 	"github.com/pleiad/pleiad/internal/control/cluster/actions"
 	"github.com/pleiad/pleiad/internal/control/cluster/addons"
+	"github.com/pleiad/pleiad/internal/control/cluster/backupfiles"
 	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
@@ -139,7 +140,7 @@ type Config struct {
 // Peers downloads files from other replicas.
 type Peers interface {
 	images.Peers
-	backups.Peers
+	backupfiles.Peers
 	changelogs.Peers
 }
 
@@ -289,7 +290,7 @@ func New(cfg Config) *Controller {
 	core := &clusters.Core{Base: base, Kinds: kinds, Ledger: ledger, Tracker: nodes.Tracker, VMs: vmReconciler, SoloRoles: cfg.SoloRoles}
 	backupCore := &backups.Core{
 		Base: base, Clusters: core, Buckets: storage, Logs: logs, Upgraded: cfg.Store.Upgraded,
-		Files: backups.NewFiles(storage, cfg.BackupDir, cfg.Replica, cfg.Peers),
+		Files: backupfiles.New(storage, cfg.BackupDir, cfg.Replica, cfg.Peers, backups.KeyOf),
 	}
 	onNodes := &mounts.Access{Core: core, Call: switchboard.Call, URLs: cfg.NodeEndpoints, Anchors: anchorsOf(cfg, cas)}
 	data := newDataParts(cfg, backupCore, vmReconciler, onNodes)

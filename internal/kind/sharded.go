@@ -7,6 +7,29 @@ type Sharded interface {
 	// IsSharded reports whether the nodes of one of a cluster's groups have such shares.
 	IsSharded(c *model.Cluster, group string) bool
 
-	// CheckShrink returns an error if the nodes that remain after a change cannot hold the data.
-	CheckShrink(v View, after *model.Cluster) error
+	// Shards returns how many of a cluster's nodes have one.
+	Shards(c *model.Cluster) int
+
+	// CheckShards returns an error if so many nodes cannot hold the data.
+	CheckShards(v View, nodes int) error
+}
+
+// IsSharded is Sharded.IsSharded for any kind.
+func IsSharded(k Kind, c *model.Cluster, group string) bool {
+	sharded, ok := k.(Sharded)
+	return ok && sharded.IsSharded(c, group)
+}
+
+// CheckShrink refuses a change that leaves too few nodes for sharded data. It asks for a view only if the cluster loses such a node.
+func CheckShrink(k Kind, before, after *model.Cluster, view func(*model.Cluster) (View, error)) error {
+	sharded, ok := k.(Sharded)
+	if !ok || sharded.Shards(after) >= sharded.Shards(before) {
+		return nil
+	}
+
+	v, err := view(before)
+	if err != nil {
+		return err
+	}
+	return sharded.CheckShards(v, sharded.Shards(after))
 }

@@ -79,6 +79,22 @@ type ClusterBackupPart struct {
 	ReceivedBy string `json:"receivedBy,omitempty" doc:"Server to which the node has sent it. It is empty until the whole part has arrived."`
 }
 
+// IsReceived reports whether the whole part has arrived.
+func (p ClusterBackupPart) IsReceived() bool { return p.ReceivedBy != "" }
+
+// AllParts is like Parts, but a backup that a single node has taken has one too.
+func (b *ClusterBackup) AllParts() []ClusterBackupPart {
+	if len(b.Parts) == 0 {
+		return []ClusterBackupPart{{Size: b.Size}}
+	}
+	return b.Parts
+}
+
+// PartOf returns the index in AllParts of what one of the backup's nodes uploads.
+func (b *ClusterBackup) PartOf(nodeID string) int {
+	return max(0, slices.IndexFunc(b.Parts, func(p ClusterBackupPart) bool { return p.NodeID == nodeID }))
+}
+
 // OutliveCluster records that the backup's cluster is deleted, and what must be known once its project is too.
 func (b *ClusterBackup) OutliveCluster(p *Project, now int64) {
 	b.ClusterDeletedTime, b.TenantID, b.ProjectName = now, p.TenantID, p.Name

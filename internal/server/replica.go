@@ -85,7 +85,7 @@ func (p peers) ImageFile(ctx context.Context, endpoints []string, id string) (io
 	return p.download(ctx, endpoints, api.PathReplicaImage+url.PathEscape(id))
 }
 
-// BackupFile implements backups.Peers.
+// BackupFile implements backupfiles.Peers.
 func (p peers) BackupFile(ctx context.Context, endpoints []string, id string) (io.ReadCloser, error) {
 	return p.download(ctx, endpoints, api.PathReplicaBackup+url.PathEscape(id))
 }

@@ -80,7 +80,7 @@ func cutCassandraPower(t *testing.T, d database) {
 func loseCassandraDisk(t *testing.T, d database) {
 	underLoad(t, d, func() {
 		lost := d.others(t, d.holder(t))[0]
-		d.on(t, lost, "systemctl mask --now cassandra; rm -rf /data/cassandra /data/state")
+		d.on(t, lost, "systemctl stop cassandra; rm -rf /data/cassandra /data/state")
 		d.b.destroy(t, lost)
 		d.b.awaitHealthy(t, d.name, 3, lost.ID)
 	})

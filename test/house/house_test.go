@@ -75,6 +75,7 @@ var rooms = [][]string{
 	{"internal/control/infra/vms", "internal/control/infra/repositories"},
 	{"internal/control/infra/orphans", "internal/control/infra/moves"},
 	{"internal/control/cluster/observer", "internal/control/cluster/steady", "internal/control/cluster/backuproom"},
+	{"internal/control/cluster/backupfiles"},
 	{"internal/control/cluster/projectrules"},
 	{"internal/control/cluster/webhooks", "internal/control/cluster/changelogs", "internal/control/cluster/copies"},
 	{"internal/control/cluster/addons", "internal/control/cluster/endpoints", "internal/control/cluster/volumes", "internal/control/cluster/datadisks", "internal/control/cluster/sidetask"},

@@ -100,7 +100,7 @@ func (c *cluster) facts(n *node) nodeFacts {
 	f := nodeFacts{Name: n.Spec.Name, Address: n.Address().String(), Role: n.Spec.Role, Pool: n.Spec.Pool, Number: n.Node.VM.Number,
 		Founder: c.founds(n), Member: n.Member, Gone: n.Health.Gone(), MemoryMB: int(n.Node.VM.Reserved.Memory >> 20),
 		dockerCIDR: n.Node.VM.Networks[0].DockerCIDR}
-	f.Zone, f.Replaced = n.Node.Zone, c.HasSuccessor(n)
+	f.Zone, f.Replaced = n.Node.Zone, lifecycle.HasSuccessor(c.Cluster, n)
 
 	if disk := c.roleOf(n).Disk; disk != nil {
 		f.DiskMB = 1024 * cmp.Or(c.View.Cluster.DataDiskGB, disk.SizeGB)

@@ -145,7 +145,9 @@ func isAuxiliary(unit string) bool { return unit == addressUnit || unit == firew
 // symptoms describes a finding that the role declares.
 func (f finding) symptoms(r *role) lifecycle.Symptoms {
 	serves := f.Degraded && len(f.stopped) == 0
-	out := lifecycle.Symptoms{Cause: cmp.Or(f.Cause, f.said), Advice: f.Advice, Permanent: f.Permanent, Working: f.Working, Unhealthy: isDependedOn(r) && !serves}
+	out := lifecycle.Symptoms{Cause: cmp.Or(f.Cause, f.said), Advice: f.Advice, Permanent: f.Permanent, Working: f.Working}
+	out.Unhealthy = isDependedOn(r) && !serves
+
 	switch {
 	case f.Working:
 		out.Phase, out.Advice = f.said+" "+f.progress, cmp.Or(f.Advice, adviceWorking)

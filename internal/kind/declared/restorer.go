@@ -50,13 +50,13 @@ func (r restorer) PlanBackup(v kind.View) (string, kind.Origin, error) {
 // BackupSteps implements kind.Restorer.
 func (r restorer) BackupSteps(v kind.View) []plan.Step {
 	c := newCluster(r.kind, &v)
-	return c.BackupSteps(c.backupSteps)
+	return lifecycle.BackupSteps(c.Cluster, c.backupSteps)
 }
 
 // BackupFailure gives up after a few attempts, or if the node is gone.
 func (r restorer) BackupFailure(v kind.View) *model.Error {
 	c := newCluster(r.kind, &v)
-	return c.BackupFailure(c.backupSteps)
+	return lifecycle.BackupFailure(c.Cluster, c.backupSteps)
 }
 
 // BackupTimeout allows for the role's script and the upload.

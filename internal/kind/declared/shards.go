@@ -57,7 +57,7 @@ func shedSteps(c *cluster, n *node, in scope) []plan.Step {
 	switch {
 	case n.Did(stepShed), n.ToldTo(stepShed) && !isForced: // with that plan, it no longer counts as a member
 		return told(n, stepShed)
-	case isForced, !n.Sharded, !n.Member, n.Unhealthy(), c.HasSuccessor(n):
+	case isForced, !n.Sharded, !n.Member, n.Unhealthy(), lifecycle.HasSuccessor(c.Cluster, n):
 		return nil
 	}
 
@@ -79,12 +79,12 @@ func hasTurnToJoin(c *cluster, n *node) bool {
 		awaitsPredecessor := c.Predecessors(o).Any(func(p *node) bool { return p.Known })
 		return lifecycle.HasReported(o) && !c.awaitsDisk(o) && !awaitsPredecessor
 	}
-	return admitted(n) || c.MayTakeShard(n, isPrepared)
+	return admitted(n) || lifecycle.MayTakeShard(c.Cluster, n, isPrepared)
 }
 
 // partNodes returns the ids of the nodes that add a part to the backup that the leader begins.
 func partNodes(c *cluster) (ids []string, _ error) {
-	if n := c.AbsentShard(); n != nil {
+	if n := lifecycle.AbsentShard(c.Cluster); n != nil {
 		name := c.View.Cluster.Name
 		return nil, model.Errorf(model.CodeStateError, "a backup of cluster %s needs a part from each node, and %s is down, joins or leaves", name, n.Spec.Name).
 			WithAction("try again when 'pleiad node list %s' shows that all nodes are Ready", name)
@@ -115,13 +115,8 @@ func (k *Kind) IsSharded(c *model.Cluster, group string) bool {
 	return k.spec.firstRole(isSharded) != nil // the pool has been emptied or removed
 }
 
-// CheckShrink implements kind.Sharded. It uses the leader's last observation, so the script shed must check again.
-func (k *Kind) CheckShrink(v kind.View, after *model.Cluster) error {
-	remaining := k.shards(after)
-	if remaining >= k.shards(v.Cluster) {
-		return nil
-	}
-
+// CheckShards implements kind.Sharded. It uses the leader's last observation, so the script shed must check again.
+func (k *Kind) CheckShards(v kind.View, remaining int) error {
 	for line := range strings.Lines(newCluster(k, &v).Control.Look(observeFewest).Output) {
 		number, finding, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if fewest, err := strconv.Atoi(number); err == nil && remaining < fewest {
@@ -133,7 +128,8 @@ func (k *Kind) CheckShrink(v kind.View, after *model.Cluster) error {
 	return nil
 }
 
-func (k *Kind) shards(c *model.Cluster) (count int) {
+// Shards implements kind.Sharded.
+func (k *Kind) Shards(c *model.Cluster) (count int) {
 	for i := range k.spec.Roles {
 		if r := &k.spec.Roles[i]; isSharded(r) {
 			count += r.count(c)

@@ -196,7 +196,7 @@ func TestShrinkNeedsRoomForTheShards(t *testing.T) {
 	shrink := func(workers int) error {
 		after := w.View.Cluster.Clone()
 		after.Pools[0].Count = workers
-		return mustLoad(ring).CheckShrink(w.View, after)
+		return kind.CheckShrink(mustLoad(ring), w.View.Cluster, after, func(*model.Cluster) (kind.View, error) { return w.View, nil })
 	}
 
 	checkEqual(t, shrink(1), true, true)

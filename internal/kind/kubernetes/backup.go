@@ -71,12 +71,12 @@ func volumesOf(vm *model.VM) (ids []string) {
 
 // BackupSteps implements kind.Restorer.
 func (Kind) BackupSteps(v kind.View) []plan.Step {
-	return newCluster(&v).BackupSteps(func(n *node) []plan.Step { return backupSteps(v.Cluster, n) })
+	return lifecycle.BackupSteps(newCluster(&v), func(n *node) []plan.Step { return backupSteps(v.Cluster, n) })
 }
 
 // BackupFailure gives up after a few attempts, or if the node is gone.
 func (Kind) BackupFailure(v kind.View) *model.Error {
-	return newCluster(&v).BackupFailure(func(n *node) []plan.Step { return backupSteps(v.Cluster, n) })
+	return lifecycle.BackupFailure(newCluster(&v), func(n *node) []plan.Step { return backupSteps(v.Cluster, n) })
 }
 
 // BackupTimeout is ample, because etcd's quota limits the size.

@@ -19,8 +19,8 @@ func (c *Cluster) BackupNode(able func(*Node) bool) (string, error) {
 
 // BackupSteps returns the steps of the running backup for its first node, in the form that its agent accepts.
 // stepsOf is as for BackupFailure.
-func (c *Cluster) BackupSteps(stepsOf func(*Node) []plan.Step) []plan.Step {
-	n := c.nodeWithID(c.View.Cluster.Backup.NodeID)
+func BackupSteps(c *Cluster, stepsOf func(*Node) []plan.Step) []plan.Step {
+	n := nodeWithID(c, c.View.Cluster.Backup.NodeID)
 	if n == nil {
 		return nil
 	}
@@ -33,9 +33,9 @@ func (c *Cluster) BackupSteps(stepsOf func(*Node) []plan.Step) []plan.Step {
 }
 
 // BackupFailure returns why the running backup cannot succeed, or nil. stepsOf returns its steps for a node that takes it.
-func (c *Cluster) BackupFailure(stepsOf func(*Node) []plan.Step) *model.Error {
+func BackupFailure(c *Cluster, stepsOf func(*Node) []plan.Step) *model.Error {
 	for _, id := range c.View.Cluster.Backup.NodeIDs() {
-		n := c.nodeWithID(id)
+		n := nodeWithID(c, id)
 		if n == nil || n.absent() || stepsOf(n) == nil {
 			return model.Errorf(model.CodeNodeNotReporting, "the node that was taking the backup is gone").WithAction("try again")
 		}
@@ -47,6 +47,6 @@ func (c *Cluster) BackupFailure(stepsOf func(*Node) []plan.Step) *model.Error {
 	return nil
 }
 
-func (c *Cluster) nodeWithID(id string) *Node {
+func nodeWithID(c *Cluster, id string) *Node {
 	return c.All.First(func(n *Node) bool { return HasAddress(n) && n.Node.VM.ID == id })
 }

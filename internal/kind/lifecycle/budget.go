@@ -46,7 +46,7 @@ func (b *Budget) Allows(n *Node, claim Claim) bool {
 		return true
 	case claim.Operation != model.OpRepairNode && b.isHeldByBackup(n):
 		return false
-	case !claim.Vital && !n.Unhealthy() && b.c.missingShard(n) != nil:
+	case !claim.Vital && !n.Unhealthy() && missingShard(b.c, n) != nil:
 		return false
 	case isWorker(n), holdsWhileDown(n):
 		return true
@@ -91,7 +91,7 @@ func (*Budget) CanLose(n *Node) bool { return isWorker(n) || holdsWithout(n) }
 
 // CouldSpare reports whether a node may be interrupted now, or probably once the planned work on the others has ended.
 func (b *Budget) CouldSpare(n *Node) bool {
-	if b.c.missingShard(n) != nil && servesShard(n) {
+	if missingShard(b.c, n) != nil && servesShard(n) {
 		return b.PlannedWork(n) != nil
 	}
 	return isWorker(n) || isDown(n) || holdsWhileDown(n) || isBestMoment(n) || b.PlannedWork(n) != nil

@@ -58,8 +58,8 @@ func (c remover) obstacle(n *Node) string {
 		return "its successor " + successor.Spec.Name
 	case c.Budget.isHeldByBackup(n) && isUseful(n):
 		return "the backup that it is taking"
-	case c.missingShard(n) != nil && servesShard(n):
-		return c.missingShard(n).Spec.Name + ", which has other copies of its data"
+	case missingShard(c.Cluster, n) != nil && servesShard(n):
+		return missingShard(c.Cluster, n).Spec.Name + ", which has other copies of its data"
 	case c.Restoring && isUseful(n):
 		return "the restore"
 	case census(c).isUnnoted() && isUseful(n):

@@ -50,7 +50,7 @@ func (c servicer) departure(n *Node) error {
 
 // restartRisk is nil if the restart only has to wait for its turn.
 func (c servicer) restartRisk(n *Node) error {
-	if other := c.missingShard(n); other != nil && !c.Budget.CouldSpare(n) {
+	if other := missingShard(c.Cluster, n); other != nil && !c.Budget.CouldSpare(n) {
 		return model.Errorf(model.CodeStateError, "some data would be unavailable while %s restarts, because %s does not work", n.Spec.Name, other.Spec.Name).
 			WithAction("mend that node first, or accept the outage with --force")
 	}
@@ -75,8 +75,8 @@ func (c servicer) replaceRisk(n *Node) error {
 	case !warden.Responsive() || lacksMajority(warden, failed):
 		return model.Errorf(model.CodeStateError, "no node can join cluster %s while %s does not work", name, c.Quorum).
 			WithAction("restart the failed nodes; if they are lost, run 'pleiad cluster recover %s'", name)
-	case n.Member && c.missingShard(n) != nil && !c.Budget.CouldSpare(n):
-		return model.Errorf(model.CodeStateError, "some data would be unavailable without %s, because %s does not work", n.Spec.Name, c.missingShard(n).Spec.Name).
+	case n.Member && missingShard(c.Cluster, n) != nil && !c.Budget.CouldSpare(n):
+		return model.Errorf(model.CodeStateError, "some data would be unavailable without %s, because %s does not work", n.Spec.Name, missingShard(c.Cluster, n).Spec.Name).
 			WithAction("restart or replace that node first")
 	case n.Voter && !c.Budget.CouldSpare(n):
 		return model.Errorf(model.CodeStateError, "%s needs %s for its quorum, because %s", c.Quorum, n.Spec.Name, weakness(n)).

@@ -6,17 +6,17 @@ import "github.com/pleiad/pleiad/internal/model"
 // So they go down one at a time, whatever their groups and pools, and only while all the others serve.
 
 // missingShard returns another sharded node without which the cluster cannot spare this one, or nil.
-func (c *Cluster) missingShard(n *Node) *Node {
+func missingShard(c *Cluster, n *Node) *Node {
 	if !n.Sharded {
 		return nil
 	}
 
 	successor := successorOf(c, n.Exit)
-	return c.All.First(func(o *Node) bool { return o != n && o != successor && c.withholdsShard(o) })
+	return c.All.First(func(o *Node) bool { return o != n && o != successor && withholdsShard(c, o) })
 }
 
 // withholdsShard reports whether a node has a share of the data, or is about to get one, and does not serve it.
-func (c *Cluster) withholdsShard(n *Node) bool {
+func withholdsShard(c *Cluster, n *Node) bool {
 	hasPredecessorLeft := func(d model.Disruption) bool { return d.Successor == n.Spec.Name && d.Granted() }
 
 	switch {
@@ -34,15 +34,15 @@ func servesShard(n *Node) bool {
 }
 
 // AbsentShard returns a sharded node that is down, joins or leaves, or nil if the members can read all the data.
-func (c *Cluster) AbsentShard() *Node {
-	return c.All.First(func(n *Node) bool { return c.withholdsShard(n) && !servesShard(n) })
+func AbsentShard(c *Cluster) *Node {
+	return c.All.First(func(n *Node) bool { return withholdsShard(c, n) && !servesShard(n) })
 }
 
 // MayTakeShard reports whether a sharded node may begin to join. Data moves to one node at a time, and not while
 // another one gives its share away. isPrepared tells whether another node only waits for its turn.
-func (c *Cluster) MayTakeShard(n *Node, isPrepared func(*Node) bool) bool {
+func MayTakeShard(c *Cluster, n *Node, isPrepared func(*Node) bool) bool {
 	isMoving := func(o *Node) bool {
-		isLeaving := o.Exit.Granted() && !c.HasSuccessor(o)
+		isLeaving := o.Exit.Granted() && !HasSuccessor(c, o)
 		return o.Sharded && o.Known && !o.absent() && (isLeaving || !o.Member && o.Wanted)
 	}
 	if c.All.Any(isMoving) {
@@ -50,8 +50,9 @@ func (c *Cluster) MayTakeShard(n *Node, isPrepared func(*Node) bool) bool {
 	}
 
 	// No share can move while another is missing. So successors come first, and among them those that have their data.
+	isSuccessor := func(o *Node) bool { return withholdsShard(c, o) }
 	waiting := c.Wanted.Where(func(o *Node) bool { return o.Sharded && !o.Known })
-	if successors := waiting.Where(c.withholdsShard); len(successors) > 0 {
+	if successors := waiting.Where(isSuccessor); len(successors) > 0 {
 		waiting = successors
 	} else if c.All.Any(func(o *Node) bool { return o.Sharded && o.Member && !o.alive() }) {
 		return false
@@ -63,4 +64,4 @@ func (c *Cluster) MayTakeShard(n *Node, isPrepared func(*Node) bool) bool {
 }
 
 // HasSuccessor reports whether a wanted node takes the place of a leaving one.
-func (c *Cluster) HasSuccessor(n *Node) bool { return successorOf(c, n.Exit) != nil }
+func HasSuccessor(c *Cluster, n *Node) bool { return successorOf(c, n.Exit) != nil }

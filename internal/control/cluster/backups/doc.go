@@ -5,6 +5,6 @@
 // turns that record into plans, and a node uploads or downloads the file. The record is also the
 // node's only permission to do so.
 //
-// A file is either in a bucket, or on every replica. Each backup is encrypted with a key of its own,
+// Package backupfiles keeps the files. Each backup is encrypted with a key of its own,
 // which is in the store. A rotation of the seal key therefore rewrites no file.
 package backups

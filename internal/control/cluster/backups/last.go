@@ -189,7 +189,7 @@ func (c *Core) lastFailure(running *model.RunningBackup) *model.Error {
 	}
 
 	for _, id := range running.NodeIDs() {
-		if cause := c.nodeFailure(running, id); cause != nil && !hasSentPart(c.Store, running.BackupID, id) {
+		if cause := nodeFailure(c, running, id); cause != nil && !hasSentPart(c.Store, running.BackupID, id) {
 			return cause
 		}
 	}
@@ -197,7 +197,7 @@ func (c *Core) lastFailure(running *model.RunningBackup) *model.Error {
 }
 
 // nodeFailure is lastFailure for one of the backup's nodes.
-func (c *Core) nodeFailure(running *model.RunningBackup, id string) *model.Error {
+func nodeFailure(c *Core, running *model.RunningBackup, id string) *model.Error {
 	vm, err := store.VMs.Get(c.Store, id)
 	switch {
 	case err != nil || vm.Deleting:

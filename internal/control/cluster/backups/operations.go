@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/backupfiles"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/contents"
@@ -49,7 +50,7 @@ var Secrets = store.NewCollection("backup-secrets", store.Schema[secret]{
 type Core struct {
 	tasks.Base
 	Clusters *clusters.Core
-	Files    *Files
+	Files    *backupfiles.Files
 	Buckets  *buckets.Registry
 	Logs     *changelogs.Core
 	Contents *contents.Core

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/backupfiles"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/contents"
 	"github.com/pleiad/pleiad/internal/control/cluster/copies"
@@ -125,7 +126,7 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 			model.Errorf(model.CodeStateError, "cluster %s is being created, restored, converted or deleted", cl.Name).WithAction("%s", tasks.UntilReady(cl)))
 	}
 
-	running := &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, PartNodeIDs: d.hidden.Origin.Parts, SkipsVolumes: d.skipsVolumes}
+	running := &model.RunningBackup{BackupID: b.ID, NodeID: d.hidden.NodeID, PartNodeIDs: d.hidden.Origin.Parts}
 	for _, id := range running.NodeIDs() {
 		if leaving := cl.Disruptions.Departure(id); leaving.Granted() {
 			return model.Errorf(model.CodeStateError, "no node can take a backup while %s", leaving).
@@ -158,7 +159,8 @@ func (c *Core) beginIn(tx *store.Tx, cl *model.Cluster, d draft) (err error) {
 		}
 	}
 
-	running.BaseID, cl.Backup = b.BaseID, running
+	running.BaseID, running.SkipsVolumes = b.BaseID, d.skipsVolumes
+	cl.Backup = running
 	if !b.Scheduled {
 		cl.Backup.TaskID, cl.Backup.HoldsUntil = d.taskID, c.Now()+holdLimit.Milliseconds()
 	}
@@ -244,5 +246,9 @@ func remove(tx *store.Tx, volumes *contents.Core, id string, why *model.Error) e
 	if err := volumes.Delete(tx, id, why); err != nil {
 		return err
 	}
-	return errors.Join(store.ClusterBackups.Delete(tx, id), store.IgnoreNotFound(Secrets.Delete(tx, id)), buckets.Discard(tx, b.BucketID, folderOf(b)))
+
+	if err := buckets.Discard(tx, b.BucketID, backupfiles.Folder(b)); err != nil {
+		return err
+	}
+	return errors.Join(store.ClusterBackups.Delete(tx, id), store.IgnoreNotFound(Secrets.Delete(tx, id)))
 }

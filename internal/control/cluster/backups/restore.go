@@ -9,6 +9,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/history"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
+	"github.com/pleiad/pleiad/internal/control/cluster/backupfiles"
 	"github.com/pleiad/pleiad/internal/control/cluster/changelogs"
 	"github.com/pleiad/pleiad/internal/control/cluster/clusters"
 	"github.com/pleiad/pleiad/internal/control/cluster/rotations"
@@ -208,14 +209,14 @@ func (c *Core) verify(ctx context.Context, b *model.ClusterBackup) error {
 	if c.Buckets.Offline {
 		return nil
 	}
-	if err := c.Files.verify(ctx, b); err != nil || b.BaseID == "" {
+	if err := c.Files.Verify(ctx, b); err != nil || b.BaseID == "" {
 		return err
 	}
 	base, _, err := completed(c.Store, b.ProjectID, b.BaseID)
 	if err != nil {
 		return err
 	}
-	return c.Files.verify(ctx, base)
+	return c.Files.Verify(ctx, base)
 }
 
 func restoreFailed(cl *model.Cluster) bool {
@@ -332,7 +333,7 @@ func completed(r store.Reader, projectID, id string) (*model.ClusterBackup, *sec
 	case err != nil:
 		return nil, nil, err
 	case b.State != model.StateReady:
-		return nil, nil, stillRunning(b)
+		return nil, nil, backupfiles.StillRunning(b)
 	}
 	hidden, err := Secrets.Get(r, id)
 	return b, hidden, err
@@ -358,8 +359,4 @@ func isAvailableIn(r store.Reader, projectID string, b *model.ClusterBackup) (bo
 
 	_, err = store.Tenants.Get(r, b.TenantID)
 	return errors.Is(err, store.ErrNotFound), store.IgnoreNotFound(err)
-}
-
-func stillRunning(b *model.ClusterBackup) error {
-	return model.Errorf(model.CodeStateError, "backup %s is still running", b.Name).WithAction("wait until it is READY")
 }

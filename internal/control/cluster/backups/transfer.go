@@ -4,14 +4,12 @@ import (
 	"context"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/pleiad/pleiad/internal/control/infra/nodes"
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/rules/plan"
 	"github.com/pleiad/pleiad/internal/store"
-	"github.com/pleiad/pleiad/internal/store/blob"
 )
 
 // DownloadBackup writes a backup, or its base, for a control plane node that a running restore or test has told to load it.
@@ -49,42 +47,27 @@ func (s *Service) ExportBackup(ctx context.Context, id string, w io.Writer) erro
 	return s.Files.Export(ctx, id, w)
 }
 
+// ExportToReplica writes a complete backup, or a received part of a running one, for another replica.
+func (s *Service) ExportToReplica(ctx context.Context, id string, w io.Writer) error {
+	return s.Files.ExportToReplica(ctx, id, w)
+}
+
+// KeyOf returns the key of a backup's files.
+func KeyOf(r store.Reader, id string) ([]byte, error) {
+	hidden, err := store.Lookup(r, Secrets, id, model.CodeBackupNotFound)
+	if err != nil {
+		return nil, err
+	}
+	return hidden.Key, nil
+}
+
 // OriginOf returns what a backup knows of its cluster.
-func (f *Files) OriginOf(id string) (kind.Origin, error) {
-	hidden, err := store.Lookup(f.Store, Secrets, id, model.CodeBackupNotFound)
+func OriginOf(r store.Reader, id string) (kind.Origin, error) {
+	hidden, err := store.Lookup(r, Secrets, id, model.CodeBackupNotFound)
 	if err != nil {
 		return kind.Origin{}, err
 	}
 	return hidden.Origin, nil
-}
-
-// Export writes the file of a complete backup.
-func (f *Files) Export(ctx context.Context, id string, w io.Writer) error {
-	b, err := store.Lookup(f.Store, store.ClusterBackups, id, model.CodeBackupNotFound)
-	if err != nil {
-		return err
-	}
-	if b.State != model.StateReady {
-		return stillRunning(b)
-	}
-	if seen, ok := f.damaged.Load(id); ok && f.Clock().Sub(seen.(time.Time)) < damageRemembered {
-		return damage(b)
-	}
-
-	err = f.read(ctx, b, w)
-	if blob.IsDamage(err) {
-		f.damaged.Store(id, f.Clock())
-		return damage(b)
-	}
-	return f.buckets.Conceal(err)
-}
-
-// damageRemembered is how long Export refuses a damaged file at once. An answer that has begun cannot say why it ends, nor can a
-// node then try another server. Both work at its next attempt.
-const damageRemembered = time.Minute
-
-func damage(b *model.ClusterBackup) error {
-	return model.Errorf(model.CodeBackupNotFound, "the file of backup %s is damaged", b.Name).WithAction("choose another backup")
 }
 
 func nodeOf(r store.Reader, id string) (*model.VM, *model.Cluster, error) {
@@ -97,4 +80,4 @@ func nodeOf(r store.Reader, id string) (*model.VM, *model.Cluster, error) {
 }
 
 // Run keeps this replica's files in sync with the store until ctx ends.
-func (s *Service) Run(ctx context.Context) { s.Files.run(ctx, s.Writer) }
+func (s *Service) Run(ctx context.Context) { s.Files.Run(ctx, s.Writer) }

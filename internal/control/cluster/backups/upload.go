@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pleiad/pleiad/internal/control/cluster/backupfiles"
 	"github.com/pleiad/pleiad/internal/control/cluster/backuproom"
 	"github.com/pleiad/pleiad/internal/control/cluster/contents"
 	"github.com/pleiad/pleiad/internal/control/infra/buckets"
@@ -33,7 +34,7 @@ func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int6
 		return err
 	}
 	if len(b.Parts) > 0 {
-		return s.StreamBackup(ctx, nodeID, id, exactly(size, r))
+		return s.StreamBackup(ctx, nodeID, id, backupfiles.Exactly(size, r))
 	}
 	if b.Size != 0 && b.Size != size {
 		return model.Errorf(model.CodeInvalidEntity, "Content-Length must be %d, as in the first attempt (was %d)", b.Size, size)
@@ -42,7 +43,7 @@ func (s *Service) UploadBackup(ctx context.Context, nodeID, id string, size int6
 	if err != nil {
 		return err
 	}
-	if err := s.Files.write(ctx, b, 0, size, exactly(size, r)); err != nil {
+	if err := s.Files.Write(ctx, b, 0, size, backupfiles.Exactly(size, r)); err != nil {
 		return s.Buckets.Conceal(err)
 	}
 	return s.complete(ctx, nodeID, b, size, displaced)
@@ -55,8 +56,8 @@ func (s *Service) StreamBackup(ctx context.Context, nodeID, id string, r io.Read
 		return err
 	}
 
-	part := partOf(b, nodeID)
-	if p := partsOf(b)[part]; isReceived(p) { // the node has missed the answer
+	part := b.PartOf(nodeID)
+	if p := b.AllParts()[part]; p.IsReceived() { // the node has missed the answer
 		if _, err := io.Copy(io.Discard, r); err != nil {
 			return err
 		}
@@ -70,7 +71,7 @@ func (s *Service) StreamBackup(ctx context.Context, nodeID, id string, r io.Read
 
 	var displaced []*model.ClusterBackup
 	reserved, last := int64(0), s.Now()
-	content := &meter{from: r, check: func(size int64, ended bool) (err error) {
+	content := &backupfiles.Meter{From: r, Check: func(size int64, ended bool) (err error) {
 		switch {
 		case ended && size == 0:
 			return model.Errorf(model.CodeInvalidEntity, "the backup is empty")
@@ -80,14 +81,16 @@ func (s *Service) StreamBackup(ctx context.Context, nodeID, id string, r io.Read
 		}
 		return err
 	}}
-	if err := s.Files.write(ctx, b, part, most, content); err != nil {
+	if err := s.Files.Write(ctx, b, part, most, content); err != nil {
 		return s.Buckets.Conceal(err)
 	}
-	return s.completePart(ctx, nodeID, b, content.size, displaced)
+	return s.completePart(ctx, nodeID, b, content.Size, displaced)
 }
 
 // completePart records what a node has stored, and completes the backup if no other part is missing.
-func (s *Service) completePart(ctx context.Context, nodeID string, b *model.ClusterBackup, size int64, displaced []*model.ClusterBackup) error {
+func (s *Service) completePart(
+	ctx context.Context, nodeID string, b *model.ClusterBackup, size int64, displaced []*model.ClusterBackup,
+) error {
 	if len(b.Parts) == 0 {
 		return s.complete(ctx, nodeID, b, size, displaced)
 	}
@@ -130,7 +133,7 @@ func (s *Service) complete(ctx context.Context, nodeID string, stored *model.Clu
 	// The node hangs up as soon as its plan no longer has the upload.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
-	defer s.Files.queue.Add(stored.ID)
+	defer s.Files.Review(stored.ID)
 
 	err := s.Update(ctx, func(tx *store.Tx) error {
 		b, err := assigned(tx, nodeID, stored.ID)
@@ -139,7 +142,7 @@ func (s *Service) complete(ctx context.Context, nodeID string, stored *model.Clu
 		}
 		b.State, b.Size, b.ReceivedTime = model.StateReady, size, s.Now()
 		if b.BucketID == "" {
-			b.Replicas = []string{s.Files.replica}
+			b.Replicas = []string{s.Files.Replica}
 		}
 		if err := store.ClusterBackups.Put(tx, b); err != nil {
 			return err
@@ -160,13 +163,13 @@ func (s *Service) complete(ctx context.Context, nodeID string, stored *model.Clu
 func (s *Service) discardIfCanceled(ctx context.Context, stored *model.ClusterBackup) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
-	defer s.Files.queue.Add(stored.ID)
+	defer s.Files.Review(stored.ID)
 
 	return s.Update(ctx, func(tx *store.Tx) error {
 		if _, err := store.ClusterBackups.Get(tx, stored.ID); !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
-		return buckets.Discard(tx, stored.BucketID, folderOf(stored))
+		return buckets.Discard(tx, stored.BucketID, backupfiles.Folder(stored))
 	})
 }
 
@@ -200,11 +203,11 @@ func (s *Service) reserve(ctx context.Context, nodeID string, incoming model.Clu
 			return err
 		}
 
-		part, counted := partOf(b, nodeID), min(size, limit) // a false size must not overflow the sum
-		if !isReceived(partsOf(b)[part]) {
+		part, counted := b.PartOf(nodeID), min(size, limit) // a false size must not overflow the sum
+		if !b.AllParts()[part].IsReceived() {
 			setSize(b, part, counted)
 		}
-		otherParts, b.ReceivedTime = b.Size-partsOf(b)[part].Size, s.Now()
+		otherParts, b.ReceivedTime = b.Size-b.AllParts()[part].Size, s.Now()
 		return store.ClusterBackups.Put(tx, b)
 	})
 	if err != nil {

@@ -206,12 +206,9 @@ func (r *resize) grow(ctx context.Context) error {
 // canStay reports whether a node that is being removed can be taken back. A control plane or service
 // node may have left its quorum, so only a worker can, unless it may have begun to give its share of the data away.
 func (r *resize) canStay(v *model.VM) bool {
-	if sharded, ok := r.kind.(kind.Sharded); ok && !hasNode(r.before, v) && sharded.IsSharded(r.before, v.Pool) {
-		return false
-	}
-
+	mayHaveShed := !hasNode(r.before, v) && kind.IsSharded(r.kind, r.before, v.Pool)
 	upToDate := (v.SourceImageID == r.after.ImageID || r.after.UpgradeCanceled) && !r.after.ChangesFlavorOf(v)
-	return r.after.Pool(v.Pool) != nil && upToDate && len(v.Cost) > 0 && inGoodOrder(v)
+	return r.after.Pool(v.Pool) != nil && upToDate && !mayHaveShed && len(v.Cost) > 0 && inGoodOrder(v)
 }
 
 // reserve stores the resize together with its new nodes.

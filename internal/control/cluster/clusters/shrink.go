@@ -46,7 +46,7 @@ func (r *resize) shrink(ctx context.Context, named []string) error {
 	if err := r.kind.Validate(r.after, img.Node); err != nil {
 		return err
 	}
-	if err := r.checkShards(); err != nil {
+	if err := kind.CheckShrink(r.kind, r.before, r.after, r.View); err != nil {
 		return err
 	}
 
@@ -59,20 +59,6 @@ func (r *resize) shrink(ctx context.Context, named []string) error {
 		tx.Frees()
 		return r.commit(tx)
 	})
-}
-
-// checkShards refuses to leave too few nodes for sharded data.
-func (r *resize) checkShards() error {
-	sharded, ok := r.kind.(kind.Sharded)
-	if !ok || !sharded.IsSharded(r.before, r.group) {
-		return nil
-	}
-
-	v, err := r.View(r.before)
-	if err != nil {
-		return err
-	}
-	return sharded.CheckShrink(v, r.after)
 }
 
 // candidate is a node that may be removed.

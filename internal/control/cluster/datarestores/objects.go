@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pleiad/pleiad/internal/control/cluster/backups"
 	"github.com/pleiad/pleiad/internal/hypervisor"
 	"github.com/pleiad/pleiad/internal/kind/kubeobjects"
 	"github.com/pleiad/pleiad/internal/kind/kubernetes"
@@ -25,7 +26,7 @@ func (j volumeJob) objects(ctx context.Context) ([]kubeobjects.Object, error) {
 		return nil, nil
 	}
 
-	origin, err := j.ClusterFiles.OriginOf(j.r.BackupID)
+	origin, err := backups.OriginOf(j.Store, j.r.BackupID)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/pleiad/pleiad/internal/control/base/ledger"
 	"github.com/pleiad/pleiad/internal/control/base/tasks"
-	"github.com/pleiad/pleiad/internal/control/cluster/backups"
+	"github.com/pleiad/pleiad/internal/control/cluster/backupfiles"
 	"github.com/pleiad/pleiad/internal/control/cluster/databackups"
 	"github.com/pleiad/pleiad/internal/model"
 	"github.com/pleiad/pleiad/internal/store"
@@ -18,7 +18,7 @@ import (
 type Core struct {
 	*databackups.Core
 	Ledger       *ledger.Ledger
-	ClusterFiles *backups.Files
+	ClusterFiles *backupfiles.Files
 }
 
 // Service begins restores.

@@ -1,4 +1,5 @@
-package backups
+// Package backupfiles keeps the encrypted files of the backups of clusters, in a bucket or on every replica.
+package backupfiles
 
 import (
 	"context"
@@ -38,25 +39,35 @@ type Peers interface {
 	BackupFile(ctx context.Context, endpoints []string, id string) (io.ReadCloser, error)
 }
 
+// KeyLookup returns the key of a backup.
+type KeyLookup func(r store.Reader, id string) ([]byte, error)
+
 // Files keeps the encrypted files of backups, in their buckets or on this replica. Each has a folder of
 // its own, so that deleting it also deletes the leftovers of a crash.
 type Files struct {
 	tasks.Base
+	// Replica is the id of this server.
+	Replica string
+
 	buckets *buckets.Registry
 	dir     blob.Dir
-	replica string
+	keyOf   KeyLookup
 	peers   Peers
 	queue   *reconcile.Queue
 	writing sync.Map // has the names of the files that are being written
 	damaged sync.Map // has the times at which Export has run into damage, by id
 }
 
-// NewFiles returns the Files of a replica. It creates dir when it is needed. peers may be nil.
-func NewFiles(registry *buckets.Registry, dir, replica string, peers Peers) *Files {
-	return &Files{Base: registry.Base, buckets: registry, dir: blob.Dir(dir), replica: replica, peers: peers, queue: reconcile.NewQueue()}
+// New returns the Files of a replica. It creates dir when it is needed. peers may be nil.
+func New(registry *buckets.Registry, dir, replica string, peers Peers, keyOf KeyLookup) *Files {
+	return &Files{
+		Base: registry.Base, Replica: replica,
+		buckets: registry, dir: blob.Dir(dir), keyOf: keyOf, peers: peers, queue: reconcile.NewQueue(),
+	}
 }
 
-func folderOf(b *model.ClusterBackup) string {
+// Folder returns where a backup has its files.
+func Folder(b *model.ClusterBackup) string {
 	if b.BucketID == "" {
 		return b.ID
 	}
@@ -64,13 +75,13 @@ func folderOf(b *model.ClusterBackup) string {
 }
 
 func (f *Files) file(b *model.ClusterBackup, part int) (blob.Encrypted, error) {
-	s, err := store.Lookup(f.Store, Secrets, b.ID, model.CodeBackupNotFound)
+	key, err := f.keyOf(f.Store, b.ID)
 	if err != nil {
 		return blob.Encrypted{}, err
 	}
 
 	file := blob.Encrypted{In: f.dir}
-	if file.Name, file.Key, err = partFile(b, part, s.Key); err != nil {
+	if file.Name, file.Key, err = partFile(b, part, key); err != nil {
 		return blob.Encrypted{}, err
 	}
 
@@ -80,8 +91,8 @@ func (f *Files) file(b *model.ClusterBackup, part int) (blob.Encrypted, error) {
 	return file, err
 }
 
-// write stores r up to its end, which comes after at most so many bytes.
-func (f *Files) write(ctx context.Context, b *model.ClusterBackup, part int, most int64, r io.Reader) error {
+// Write stores r up to its end, which comes after at most so many bytes.
+func (f *Files) Write(ctx context.Context, b *model.ClusterBackup, part int, most int64, r io.Reader) error {
 	file, err := f.file(b, part)
 	if err != nil {
 		return err
@@ -99,7 +110,7 @@ func (f *Files) write(ctx context.Context, b *model.ClusterBackup, part int, mos
 
 // read decrypts all parts of a backup. It fails if a file was changed or truncated.
 func (f *Files) read(ctx context.Context, b *model.ClusterBackup, w io.Writer) error {
-	for part := range partsOf(b) {
+	for part := range b.AllParts() {
 		if err := f.readPart(ctx, b, part, w); err != nil {
 			return err
 		}
@@ -114,7 +125,7 @@ func (f *Files) readPart(ctx context.Context, b *model.ClusterBackup, part int, 
 	}
 
 	size, err := file.Copy(ctx, w)
-	if want := partsOf(b)[part].Size; err == nil && size != want {
+	if want := b.AllParts()[part].Size; err == nil && size != want {
 		return fmt.Errorf("the file of backup %s has %d of %d bytes", b.ID, size, want)
 	}
 	return explainMissing(b, err)
@@ -122,7 +133,7 @@ func (f *Files) readPart(ctx context.Context, b *model.ClusterBackup, part int, 
 
 // find returns nil if all of a backup's files exist.
 func (f *Files) find(ctx context.Context, b *model.ClusterBackup) error {
-	for part := range partsOf(b) {
+	for part := range b.AllParts() {
 		file, err := f.file(b, part)
 		if err != nil {
 			return err
@@ -144,10 +155,10 @@ func explainMissing(b *model.ClusterBackup, err error) error {
 	return model.Errorf(model.CodeBackupNotFound, "the bucket no longer has the file of backup %s", b.Name).WithAction("choose another backup")
 }
 
-// verify makes sure that a node can download a backup.
-func (f *Files) verify(ctx context.Context, b *model.ClusterBackup) error {
+// Verify makes sure that a node can download a backup.
+func (f *Files) Verify(ctx context.Context, b *model.ClusterBackup) error {
 	isSmall, isInBucket := b.Size <= maxVerified, b.BucketID != ""
-	isElsewhere := slices.ContainsFunc(b.Replicas, func(id string) bool { return id != f.replica })
+	isElsewhere := slices.ContainsFunc(b.Replicas, func(id string) bool { return id != f.Replica })
 
 	switch {
 	case isSmall && isInBucket:
@@ -168,7 +179,7 @@ func (f *Files) obtain(ctx context.Context, b *model.ClusterBackup) error {
 	}
 	failures := []error{err}
 	for _, id := range b.Replicas {
-		if id == f.replica || f.peers == nil {
+		if id == f.Replica || f.peers == nil {
 			continue
 		}
 		if err = f.fetch(ctx, b, id); err == nil {
@@ -183,8 +194,8 @@ func (f *Files) obtain(ctx context.Context, b *model.ClusterBackup) error {
 
 func (f *Files) fetch(ctx context.Context, b *model.ClusterBackup, replica string) error {
 	return f.download(ctx, replica, b.ID, b.Size, func(ctx context.Context, body io.Reader) error {
-		for part, p := range partsOf(b) {
-			if err := f.write(ctx, b, part, p.Size, exactly(p.Size, body)); err != nil {
+		for part, p := range b.AllParts() {
+			if err := f.Write(ctx, b, part, p.Size, Exactly(p.Size, body)); err != nil {
 				return err
 			}
 		}
@@ -210,9 +221,9 @@ func (f *Files) download(ctx context.Context, replica, id string, size int64, ke
 	return errors.Join(err, body.Close())
 }
 
-// run fetches missing files and deletes those of deleted backups until ctx ends. Every replica
+// Run fetches missing files and deletes those of deleted backups until ctx ends. Every replica
 // records its own files, so w is not fenced.
-func (f *Files) run(ctx context.Context, w tasks.Writer) {
+func (f *Files) Run(ctx context.Context, w tasks.Writer) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	changes := store.ClusterBackups.Watch(ctx, f.Store, store.WatchOptions{Present: true})
@@ -226,6 +237,9 @@ func (f *Files) run(ctx context.Context, w tasks.Writer) {
 	}
 	f.queue.Serve(ctx, parallelFetches, func(ctx context.Context, id string) error { return f.sync(ctx, w, id) })
 }
+
+// Review makes Run look at a backup whose files have changed.
+func (f *Files) Review(id string) { f.queue.Add(id) }
 
 // addPresent enqueues the files on disk, whose backups may have been deleted while this replica was
 // down. It skips those that a restore of the store may have forgotten.
@@ -252,19 +266,19 @@ func (f *Files) sync(ctx context.Context, w tasks.Writer, id string) error {
 	} else if err != nil || b.State != model.StateReady || b.BucketID != "" {
 		return err
 	}
-	if f.find(ctx, b) == nil && slices.Contains(b.Replicas, f.replica) {
+	if f.find(ctx, b) == nil && slices.Contains(b.Replicas, f.Replica) {
 		return nil
 	}
 	missing := f.obtain(ctx, b)
 	return errors.Join(missing, w.Update(ctx, func(tx *store.Tx) error {
 		b, err := store.ClusterBackups.Get(tx, id)
-		if err != nil || slices.Contains(b.Replicas, f.replica) == (missing == nil) {
+		if err != nil || slices.Contains(b.Replicas, f.Replica) == (missing == nil) {
 			return store.IgnoreNotFound(err)
 		}
 		if missing == nil {
-			b.Replicas = append(b.Replicas, f.replica)
+			b.Replicas = append(b.Replicas, f.Replica)
 		} else {
-			b.Replicas = slices.DeleteFunc(b.Replicas, func(r string) bool { return r == f.replica })
+			b.Replicas = slices.DeleteFunc(b.Replicas, func(r string) bool { return r == f.Replica })
 		}
 		return store.ClusterBackups.Put(tx, b)
 	}))
