@@ -16,7 +16,7 @@ start
 
 if [ -n "$(recall founds)" ]; then
   is_admin() { echo 'LIST ROLES;' | cql >/dev/null 2>&1; }
-  create_admin() { is_admin || account_statements | cql_as cassandra cassandra 127.0.0.1 >/dev/null 2>&1; }
+  create_admin() { is_admin || first_accounts | cql_as cassandra cassandra 127.0.0.1 >/dev/null 2>&1; }
 
   retry 120 create_admin
   retry 120 apply_accounts # drops the default superuser

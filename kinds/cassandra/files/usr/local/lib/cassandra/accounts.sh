@@ -1,8 +1,8 @@
 #!/bin/sh
 # Makes the database's roles those of /etc/cassandra/accounts. It needs node.sh.
 
-# account_statements prints what creates all accounts, or sets their passwords.
-account_statements() {
+# first_accounts prints what creates the groups with their rights, and the accounts.
+first_accounts() {
   cat <<'CQL'
 CREATE ROLE IF NOT EXISTS 'pleiad-admin';
 CREATE ROLE IF NOT EXISTS 'pleiad-reader';
@@ -11,22 +11,12 @@ GRANT SELECT ON ALL KEYSPACES TO 'pleiad-reader';
 GRANT CREATE, ALTER, DROP, SELECT, MODIFY ON ALL KEYSPACES TO 'pleiad-writer';
 CQL
 
-  while read -r user group password; do
-    superuser=$([ "$group" = admin ] && echo true || echo false)
-    echo "CREATE ROLE IF NOT EXISTS '$user' WITH LOGIN = true AND SUPERUSER = $superuser AND PASSWORD = '$password';"
-  done </etc/cassandra/accounts
+  account_changes </dev/null | grep ^CREATE
 }
 
-# account_changes reads the roles that exist, and prints what is left to do. Every role that can log in is Pleiad's.
+# account_changes reads the roles that exist, and prints what is left to do.
 account_changes() {
-  jq --raw-output --slurp --rawfile file /etc/cassandra/accounts "
-    (\$file | split(\"\\n\") | map(select(. != \"\") | split(\" \") | {key: .[0], value: {group: \"pleiad-\\(.[1])\", password: .[2]}}) | from_entries) as \$wanted
-    | .[] | select(.can_login) | .role as \$role | \$wanted[\$role] as \$want | (.member_of // []) as \$groups
-    | if \$want == null then \"DROP ROLE IF EXISTS '\\(\$role)';\" else
-        (\$groups[] | select(. != \$want.group) | \"REVOKE '\\(.)' FROM '\\(\$role)';\"),
-        (select(\$groups | index(\$want.group) | not) | \"GRANT '\\(\$want.group)' TO '\\(\$role)';\"),
-        (select(\$role | startswith(\"pleiad-\") | not) | \"ALTER ROLE '\\(\$role)' WITH PASSWORD = '\\(\$want.password)';\")
-      end"
+  jq --raw-output --slurp --rawfile accounts /etc/cassandra/accounts --from-file /usr/local/lib/cassandra/accounts.jq
 }
 
 accounts_checksum() { sha256sum </etc/cassandra/accounts; }
@@ -36,9 +26,9 @@ apply_accounts() {
   checksum=$(accounts_checksum)
   [ "$(recall accounts)" != "$checksum" ] || return 0
 
-  account_statements | cql >/dev/null 2>&1 || return
   roles=$(echo 'CONSISTENCY QUORUM; SELECT JSON role, can_login, member_of FROM system_auth.roles;' | rows) || return
-  echo "$roles" | account_changes | cql >/dev/null 2>&1 || return
+  changes=$(echo "$roles" | account_changes) || return
+  [ -z "$changes" ] || echo "$changes" | cql >/dev/null 2>&1 || return
 
   remember accounts "$checksum"
 }
