@@ -127,6 +127,9 @@ cql "CREATE KEYSPACE single WITH replication = {'class': 'NetworkTopologyStrateg
 	})
 	d.expect(t, " 500\n", count)
 
+	// Cassandra remembers the node as unreachable for days, which must not hold up the schedule.
+	d.on(t, d.holder(t), "rm -f /data/state/cleaned; systemctl start cassandra-repair; test -e /data/state/cleaned")
+
 	if slices.ContainsFunc(get[[]model.Disk](t, d.b, "disk", "list"), func(d model.Disk) bool { return d.IsSetAside() }) {
 		t.Error("got a disk that is set aside, want that of the removed node deleted")
 	}
@@ -218,7 +221,7 @@ func readCassandraMetrics(t *testing.T, d database) {
 	script := must(os.ReadFile("../../kinds/cassandra/scripts/metrics.sh"))
 	got := d.on(t, d.holder(t), string(script))
 
-	for _, want := range []string{"cassandra_live_nodes 3", `cassandra_client_request_latency_count{scope="Write"} `, "cassandra_storage_load_count "} {
+	for _, want := range []string{"cassandra_members 3", `cassandra_client_request_latency_count{scope="Write"} `, "cassandra_storage_load_count "} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %s, want %q", got, want)
 		}

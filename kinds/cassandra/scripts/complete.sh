@@ -15,6 +15,6 @@ if [ "$(copies_of system_auth)" -lt "$copies" ] || [ "$(copies_of pleiad)" -lt "
   spread_own_keyspaces "$copies"
 fi
 
-if holds UnreachableNodes '.UnreachableNodes == []'; then
+if all_are_up; then
   repair_everywhere system_auth
 fi

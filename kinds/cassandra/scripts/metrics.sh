@@ -14,4 +14,5 @@ done | paste -sd , | { jmx "[$(cat)]"; } | jq --raw-output '
     | ("cassandra_\($bean.type)_\($bean.name)_\(.key)" | snake | sub("_value$"; "")) + (if $bean.scope then "{scope=\"\($bean.scope)\"}" else "" end) + " \(.value)"]
   | sort[]'
 
-ask LiveNodes,UnreachableNodes '"cassandra_live_nodes \(.LiveNodes | length)", "cassandra_unreachable_nodes \(.UnreachableNodes | length)"'
+echo "cassandra_members $(members)"
+echo "cassandra_members_down $(down_members | wc -l)"

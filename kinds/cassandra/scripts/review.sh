@@ -9,7 +9,7 @@ users=$(keyspaces)
 for keyspace in $users; do
   copies=$(copies_of "$keyspace")
   if [ "${copies:-0}" -lt "$(copies_for "$nodes")" ]; then
-    echo "DataReplicated: keyspace $keyspace has a replication factor of ${copies:-0}, so the loss of a node can cost data;" \
+    echo "DataReplicated: keyspace $keyspace has a replication factor of ${copies:-0}, so the loss of a node can cost data or stop writes;" \
       "raise it by one at a time with ALTER KEYSPACE, and run the action repair on each node after each step"
   elif [ "$copies" -gt "$nodes" ]; then
     echo "DataReplicated: keyspace $keyspace has a replication factor of $copies, and the cluster only $nodes nodes; add nodes, or lower it"
@@ -17,8 +17,9 @@ for keyspace in $users; do
 done
 
 known="$SERVERS $WORKERS $(echo "$PLEIAD_ROSTER" | cut -d ' ' -f 2 | xargs)"
-ask UnreachableNodes,EndpointToHostId "(.EndpointToHostId | keys) as \$ring | .UnreachableNodes - (\"$known\" | split(\" \")) | .[] | select(IN(\$ring[]))
-  | \"DataReplicated: the member \\(.) is down and belongs to no node; if no node is being replaced, run the action remove-lost-members\""
+for address in $(lost_members "$known"); do
+  echo "DataReplicated: the member $address is down and belongs to no node; if no node is being replaced, run the action remove-lost-members"
+done
 
 if ! repairs=$(CQL_SECONDS=5 rows 2>/dev/null <<CQL
 CONSISTENCY QUORUM;

@@ -4,7 +4,7 @@ set -eo pipefail
 . /usr/local/lib/cassandra/node.sh
 . /usr/local/lib/cassandra/backups.sh
 
-holds UnreachableNodes '.UnreachableNodes == []' || fail "a node is down; restore the backup when all nodes are Ready"
+all_are_up || fail "a node is down; restore the backup when all nodes are Ready"
 
 schema=$(read_schema "$PLEIAD_BACKUP_ID")
 copies=$(sed -n "s/^CREATE KEYSPACE .*'\(dc1\|replication_factor\)': '\([0-9]*\)'.*/\2/p" <<<"$schema" | sort -n | tail -n 1)

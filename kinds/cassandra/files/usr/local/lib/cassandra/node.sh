@@ -63,6 +63,14 @@ is_serving() {
 
 members() { ask EndpointToHostId '.EndpointToHostId | length'; }
 
+# down_members prints their addresses. Cassandra's own list of unreachable nodes also has those that have left in the last three days.
+down_members() { ask EndpointToHostId,LiveNodes '(.EndpointToHostId | keys) - .LiveNodes | .[]'; }
+
+all_are_up() { down=$(down_members) && [ -z "$down" ]; }
+
+# lost_members ADDRESSES prints the members that are down, and have none of these addresses.
+lost_members() { ask EndpointToHostId,LiveNodes "(.EndpointToHostId | keys) - .LiveNodes - (\"$1\" | split(\" \")) | .[]"; }
+
 # keyspaces prints those of the users.
 keyspaces() { ask NonSystemKeyspaces '.NonSystemKeyspaces[] | select(test("^(pleiad|system_(auth|distributed|traces))$") | not)'; }
 

@@ -54,7 +54,7 @@ remove_member() {
   id=$(ask EndpointToHostId ".EndpointToHostId[\"$1\"] // empty")
   [ -n "$id" ] || return 0
 
-  holds UnreachableNodes "any(.UnreachableNodes[]; . == \"$1\")" || fail "$1 is not down yet"
+  down_members | grep -qxF "$1" || fail "$1 is not down yet"
   REPAIR_CONSISTENCY=QUORUM spread_own_keyspaces "$(copies_for $(($(members) - 1)))"
   call "$storage" removeNode "$id"
 
