@@ -1,6 +1,8 @@
 #!/bin/sh
 # Changes of the cluster's members. It needs node.sh.
 
+logins=org.apache.cassandra.auth:type=AuthProperties
+
 # await_start waits until the node serves, and fails if Cassandra has given up.
 await_start() {
   restarts=$(systemctl show --property NRestarts --value cassandra)
@@ -52,14 +54,27 @@ repair_everywhere() {
 # remove_member ADDRESS removes a member that is down, and has the others copy its share.
 remove_member() {
   id=$(ask EndpointToHostId ".EndpointToHostId[\"$1\"] // empty")
-  [ -n "$id" ] || return 0
+  if [ -n "$id" ]; then
+    down_members | grep -qxF "$1" || fail "$1 is not down yet"
+    remember removing "$1"
+    call "$storage" removeNode "$id"
+  fi
 
-  down_members | grep -qxF "$1" || fail "$1 is not down yet"
-  REPAIR_CONSISTENCY=QUORUM spread_own_keyspaces "$(copies_for $(($(members) - 1)))"
-  call "$storage" removeNode "$id"
+  # Cassandra changes no replication while it has a member that was shut down.
+  remaining=$(members)
+  [ -n "$(recall removing)" ] || [ "$(copies_of system_auth)" -gt "$remaining" ] || return 0
+
+  # The survivor of two is no quorum, but each of its accounts was written to both.
+  consistency=QUORUM
+  [ "$remaining" -gt 1 ] || consistency=ONE
+
+  assign $logins ReadConsistencyLevel LOCAL_$consistency
+  REPAIR_CONSISTENCY=$consistency spread_own_keyspaces "$(copies_for "$remaining")"
+  assign $logins ReadConsistencyLevel LOCAL_QUORUM
 
   # Each range came from one of its copies, which may have missed a write. This makes a repair due on all nodes.
   echo 'TRUNCATE pleiad.repairs;' | cql
+  remember removing ''
 }
 
 # fewest prints a line "NODES CAUSE; ADVICE" for each reason why the cluster needs so many nodes.
