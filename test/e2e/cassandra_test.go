@@ -235,5 +235,9 @@ func tuneCassandra(t *testing.T, d database) {
 	}
 
 	underLoad(t, d, func() { d.update(t, setFlags(all...)...) })
-	d.expect(t, "6000ms", cqlClient+`cql "SELECT value FROM system_views.settings WHERE name = 'read_request_timeout'"`)
+
+	for _, node := range d.others(t, model.VM{}) {
+		d.on(t, node, `. /usr/local/lib/cassandra/node.sh
+echo "SELECT value FROM system_views.settings WHERE name = 'read_request_timeout';" | cql | grep 6000ms`)
+	}
 }
