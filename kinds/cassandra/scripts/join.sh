@@ -13,7 +13,7 @@ choose_place() {
   # A lost member can have had the address that this node has now.
   lost=$(echo "$ring" | jq --raw-output --arg known "$known" --arg self "$ADDRESS" \
     'select(.peer and .rack and (.peer == $self or (.peer | IN($known | splits(" ")) | not))) | .peer + " " + .rack')
-  [ "$(echo "$lost" | wc -l)" = 1 ] || fail "several members are lost; restore a backup with 'pleiad cluster recover'"
+  [ "$(echo "$lost" | wc -l)" = 1 ] || fail "several members are lost; run 'pleiad cluster recover NAME --backup BACKUP'"
 
   remember replaces "${lost% *}"
   if [ -n "$lost" ]; then
