@@ -134,6 +134,11 @@ func TestKindsHoweverTheyWereSaved(t *testing.T) {
 				t.Errorf("%s: got a changed %s, want its bytes", kind, name)
 			}
 		}
+
+		supplied, err := os.ReadFile("../kinds/retry.sh")
+		check(t, err)
+		files["scripts/pleiad/retry.sh"] = string(supplied)
+
 		for name, content := range want.definition {
 			if content != files[name] {
 				t.Errorf("%s: got a changed %s, want its bytes", kind, name)
