@@ -81,6 +81,7 @@ targets:
       - {name: losses, minutes: 18, with: {RUN: TestCassandra/losses}}
       - {name: sizes, minutes: 18, with: {RUN: TestCassandra/sizes}}
       - {name: upgrade, minutes: 12, with: {RUN: TestCassandra/upgrade}}
+      - {name: reports, minutes: 15, with: {RUN: TestCassandra/reports}}
       - {name: operation, minutes: 15, with: {RUN: TestCassandra/operation}}
 
   - target: test-databases
@@ -130,6 +131,7 @@ targets:
         minutes: 15
         paths: +folder kinds/{postgresql,valkey}/
         with: {KINDS: kinds/postgresql kinds/valkey, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
+      - {name: cassandra, minutes: 15, paths: +folder kinds/cassandra/, with: {KINDS: kinds/cassandra, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
       - name: others
         minutes: 20
         paths: +folder kinds/{nomad,spark,swarm}/ examples/zookeeper/
@@ -443,7 +445,16 @@ targets:
     parts:
       - {name: postgresql, minutes: 18, check: kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: 'TestKinds\b'}}
       - {name: valkey, minutes: 12, check: kinds/valkey/, with: {KINDS: kinds/valkey, RUN: 'TestKinds\b'}}
-      - {name: cassandra, minutes: 20, computes: true, check: kinds/cassandra/, with: {KINDS: kinds/cassandra, RUN: 'TestKinds\b'}}
+      - name: cassandra-nodes
+        minutes: 20
+        computes: true
+        paths: kinds/cassandra/
+        with: {KINDS: kinds/cassandra, RUN: 'TestKinds\b', SKIP: "TestKinds/cassandra/^(upgrade|restore|replace)"}
+      - name: cassandra-data
+        minutes: 15
+        computes: true
+        check: kinds/cassandra/
+        with: {KINDS: kinds/cassandra, RUN: 'TestKinds\b', SKIP: "TestKinds/cassandra/^(grow|restart|labels|lose|shrink)"}
       - {name: swarm, minutes: 12, check: kinds/swarm/, with: {KINDS: kinds/swarm, RUN: 'TestKinds\b'}}
       - {name: nomad, minutes: 14, check: kinds/nomad/, with: {KINDS: kinds/nomad, RUN: 'TestKinds\b'}}
       - {name: spark, minutes: 15, check: kinds/spark/, with: {KINDS: kinds/spark, RUN: 'TestKinds\b'}}

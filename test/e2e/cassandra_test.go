@@ -26,6 +26,7 @@ func TestCassandra(t *testing.T) {
 		{"losses", "cassandra", []mishap{{"power", cutCassandraPower}, {"disk", loseCassandraDisk}, {"undo", undoCassandraDeletion}}},
 		{"sizes", "cassandra", []mishap{{"refusals", refuseCassandraChanges}, {"worker", addAndRemoveCassandraWorker}, {"copy", copyCassandra}}},
 		{"upgrade", "cassandra-earlier", []mishap{{"upgrade", upgradeCassandra}}},
+		{"reports", "cassandra", cassandraReports},
 		{"operation", "cassandra", []mishap{
 			{"logins", connectToCassandra}, {"repairs", repairCassandra}, {"metrics", readCassandraMetrics}, {"parameters", tuneCassandra},
 		}},
@@ -237,7 +238,6 @@ func tuneCassandra(t *testing.T, d database) {
 	underLoad(t, d, func() { d.update(t, setFlags(all...)...) })
 
 	for _, node := range d.others(t, model.VM{}) {
-		d.on(t, node, `. /usr/local/lib/cassandra/node.sh
-echo "SELECT value FROM system_views.settings WHERE name = 'read_request_timeout';" | cql | grep 6000ms`)
+		onCassandra(t, d, node, "SELECT value FROM system_views.settings WHERE name = 'read_request_timeout';", "grep 6000ms")
 	}
 }
