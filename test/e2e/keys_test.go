@@ -72,7 +72,7 @@ func (k keyTrial) rotateKeys(t *testing.T) {
 	}
 }
 
-// refusesCredential gives the client its former certificate, if it has one, and then a new one.
+// refusesCredential gives the client its former certificate or password, if it has one, and then a new one.
 func (k keyTrial) refusesCredential(t *testing.T, stale, files string) {
 	t.Helper()
 	signsForClients := func(key model.ClusterKey) bool { return key.Certificates != "" }
@@ -81,11 +81,13 @@ func (k keyTrial) refusesCredential(t *testing.T, stale, files string) {
 		return
 	}
 
-	for _, name := range []string{"cert.pem", "key.pem"} {
-		check(t, os.WriteFile(filepath.Join(files, name), must(os.ReadFile(filepath.Join(stale, name))), 0o600))
+	for _, file := range must(os.ReadDir(stale)) {
+		if name := file.Name(); name != "ca.pem" {
+			check(t, os.WriteFile(filepath.Join(files, name), must(os.ReadFile(filepath.Join(stale, name))), 0o600))
+		}
 	}
 	if err := k.client.tryWrite(t.Context(), "stale"); err == nil {
-		t.Error("got a write with a certificate of the old CA, want it refused")
+		t.Error("got a write with the old credential, want it refused")
 	}
 	k.client.connect(t, k.name)
 }
