@@ -75,6 +75,7 @@ func (k *kindTrial) serviceVoters(t *testing.T) {
 		if n.Pool == "" {
 			k.b.run(t, 11*time.Minute, "node", "restart", n.Name)
 			checkOutput(t, k.b, "starting the agent(?s).*starting the agent", "node", "logs", n.Name, "--unit", "pleiad-agent", "--since", "1d")
+			checkNoRemedy(t, k, n.Name)
 		}
 	}
 	k.verify(t, "restarted")
@@ -84,6 +85,16 @@ func (k *kindTrial) serviceVoters(t *testing.T) {
 	holder := k.holder(t)
 	k.b.run(t, 15*time.Minute, "node", "replace", holder.Name)
 	k.verify(t, "serviced", holder.ID)
+}
+
+// checkNoRemedy fails if Pleiad has restarted the services of a node that was only starting.
+func checkNoRemedy(t *testing.T, k *kindTrial, node string) {
+	t.Helper()
+
+	log := k.b.run(t, time.Minute, "node", "logs", node, "--unit", "pleiad-agent", "--since", "1d")
+	if strings.Contains(log, `step=remedy lane=repair title="Restart `) {
+		t.Errorf("got a restart as a remedy on %s, want none", node)
+	}
 }
 
 // passOnLabels replaces a worker of a kind whose test/mark.sh and test/marked.sh set and look for a user's label.

@@ -1,7 +1,6 @@
 #!/bin/sh
 set -e
 . /usr/local/lib/cassandra/node.sh
-. scripts/caught-up.sh
 
+grep -qsx 0 "$run/missed"
 is_serving
-[ "$(missed)" = 0 ]

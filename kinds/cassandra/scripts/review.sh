@@ -3,6 +3,8 @@ set -e
 . /usr/local/lib/cassandra/node.sh
 . /usr/local/lib/cassandra/accounts.sh
 
+is_serving 2>/dev/null || fail "Cassandra does not serve on this node"
+
 nodes=$(members)
 users=$(keyspaces)
 
@@ -21,7 +23,8 @@ for address in $(lost_members "$known"); do
   echo "DataReplicated: the member $address is down and belongs to no node; if no node is being replaced, run the action remove-lost-members"
 done
 
-if ! repairs=$(CQL_SECONDS=5 rows 2>/dev/null <<CQL
+# The superuser could still write to a full disk.
+if ! repairs=$(CQL_GROUP=writer CQL_SECONDS=5 rows 2>/dev/null <<CQL
 CONSISTENCY QUORUM;
 INSERT INTO pleiad.health (node) VALUES ('$NAME');
 SELECT JSON host FROM pleiad.repairs WHERE failed = true ALLOW FILTERING;

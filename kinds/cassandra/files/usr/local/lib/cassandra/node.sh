@@ -31,7 +31,7 @@ recall() { cat "$state/$1" 2>/dev/null || true; }
 
 # jmx REQUEST [SECONDS] sends a request to Jolokia, and prints the answer.
 jmx() {
-  curl --silent --show-error --fail --noproxy '*' --max-time "${2:-10}" --config "$run/jolokia.curl" --json "$1" http://127.0.0.1:8778/jolokia/
+  curl --silent --show-error --fail --noproxy '*' --max-time "${2:-${JMX_SECONDS:-10}}" --config "$run/jolokia.curl" --json "$1" http://127.0.0.1:8778/jolokia/
 }
 
 # value FILTER applies a filter to the value in an answer, and fails if that has an error or is missing.
@@ -96,10 +96,10 @@ cql_as() (
   sed '1{/^WARNING: cqlsh was built against/d}' "$home/output"
 )
 
-# cql [HOST] runs the statements on the standard input as the superuser.
+# cql [HOST] runs the statements on the standard input as the superuser, or with the rights of $CQL_GROUP.
 cql() {
-  read -r cql_user _ cql_password </etc/cassandra/accounts
-  cql_as "$cql_user" "$cql_password" "${1:-127.0.0.1}"
+  cql_account=$(grep -m 1 " ${CQL_GROUP:-admin} " /etc/cassandra/accounts)
+  cql_as "${cql_account%% *}" "${cql_account##* }" "${1:-127.0.0.1}"
 }
 
 # rows [HOST] is like cql, and prints each row of SELECT JSON on a line.
