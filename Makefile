@@ -371,6 +371,11 @@ bench-backups: image ## compare the backup of a volume of VOLUME_GB (10) with re
 	@hack/install run lxd test
 	$(E2E) -volume-gb $(or $(VOLUME_GB),10)
 
+.PHONY: bench-kinds
+bench-kinds: KINDS = kinds/cassandra
+bench-kinds: ## compare the writes of each folder in KINDS (Cassandra) with the same set-up by hand
+	$(MAKE) --no-print-directory test-kinds KINDS='$(KINDS)' RUN=TestKindRate E2E_FLAGS='-rate-rounds 3'
+
 .PHONY: bench-scale
 bench-scale: image ## measure 10,000 clusters on simulated hosts, and compare with the commit BASELINE
 	@hack/install run lxd test

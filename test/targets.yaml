@@ -48,13 +48,14 @@ targets:
       - {name: handovers, minutes: 15, with: {RUN: TestHandovers}}
 
   - target: test-ageing
-    shows: after 200 backups, checks and logins, a cluster has no more files, processes, memory, objects or records than after 50
+    shows: after 200 backups, checks and logins (Cassandra 60), a cluster has no more files, processes, memory, objects or records than after a quarter
     protects: data
     days: 30
     paths: +data +trial test/e2e/{ageing_,testdata/census}
     parts:
       - {name: postgresql, minutes: 18, paths: +folder kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: TestKindsAge/postgresql}}
       - {name: valkey, minutes: 12, paths: +folder kinds/valkey/, with: {KINDS: kinds/valkey, RUN: TestKindsAge/valkey}}
+      - {name: cassandra, minutes: 20, paths: +folder kinds/cassandra/, with: {KINDS: kinds/cassandra, RUN: TestKindsAge/cassandra, ROUNDS: "60"}}
       - {name: kubernetes, minutes: 12, paths: +kubernetes, with: {KINDS: kinds/valkey, RUN: TestKindsAge/kubernetes}}
       - name: schedulers
         minutes: 20
