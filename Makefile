@@ -209,12 +209,14 @@ packages: ## install the programs that test needs
 .PHONY: lint lint-page lint-form lint-code
 lint: go $(WEB_PACKAGES) ## run the linters, and verify the modules and the built page
 	@hack/install lint
-	+@$(EACH) --jobs=2 --output-sync=target lint-code lint-page lint-form
+	+@$(EACH) --jobs=2 --output-sync=target lint-code lint-page lint-form lint-python
 lint-page:
 	$(NPM) run check
 	$(NPM) run lint
 lint-form:
 	hack/lint
+lint-python:
+	hack/lint-python
 lint-code:
 	hack/lint-code
 
@@ -372,8 +374,8 @@ bench-backups: image ## compare the backup of a volume of VOLUME_GB (10) with re
 	$(E2E) -volume-gb $(or $(VOLUME_GB),10)
 
 .PHONY: bench-kinds
-bench-kinds: KINDS = kinds/cassandra
-bench-kinds: ## compare the writes of each folder in KINDS (Cassandra) with the same set-up by hand
+bench-kinds: KINDS = kinds/cassandra kinds/mongodb
+bench-kinds: ## compare the writes of each folder in KINDS (Cassandra and MongoDB) with the same set-up by hand
 	$(MAKE) --no-print-directory test-kinds KINDS='$(KINDS)' RUN=TestKindRate E2E_FLAGS='-rate-rounds 3'
 
 .PHONY: bench-scale

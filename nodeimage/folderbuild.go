@@ -84,6 +84,10 @@ func (b folderBuilder) run(ctx context.Context) (Result, error) {
 	}
 	result, err := b.writeArchive(ctx, node)
 	result.Warnings = append(warnings, f.suiteWarnings()...)
+	if f.Notice != "" {
+		result.Warnings = append(result.Warnings, f.Notice)
+	}
+
 	return result, err
 }
 

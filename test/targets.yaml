@@ -56,6 +56,7 @@ targets:
       - {name: postgresql, minutes: 18, paths: +folder kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: TestKindsAge/postgresql}}
       - {name: valkey, minutes: 12, paths: +folder kinds/valkey/, with: {KINDS: kinds/valkey, RUN: TestKindsAge/valkey}}
       - {name: cassandra, minutes: 20, paths: +folder kinds/cassandra/, with: {KINDS: kinds/cassandra, RUN: TestKindsAge/cassandra, ROUNDS: "60"}}
+      - {name: mongodb, minutes: 15, paths: +folder kinds/mongodb/, with: {KINDS: kinds/mongodb, RUN: TestKindsAge/mongodb}}
       - {name: kubernetes, minutes: 12, paths: +kubernetes, with: {KINDS: kinds/valkey, RUN: TestKindsAge/kubernetes}}
       - name: schedulers
         minutes: 20
@@ -77,13 +78,25 @@ targets:
     shows: Cassandra keeps each acknowledged write through the loss of a node or a disk, resizes, and an upgrade from 5.0.6; a copy is equal
     protects: data
     days: 14
-    paths: kinds/cassandra/ +folder +data test/e2e/cassandra_
+    paths: kinds/cassandra/ +folder +data test/e2e/{cassandra,kindparts}_
     parts:
       - {name: losses, minutes: 18, with: {RUN: TestCassandra/losses}}
       - {name: sizes, minutes: 18, with: {RUN: TestCassandra/sizes}}
       - {name: upgrade, minutes: 12, with: {RUN: TestCassandra/upgrade}}
       - {name: reports, minutes: 15, with: {RUN: TestCassandra/reports}}
       - {name: operation, minutes: 15, with: {RUN: TestCassandra/operation}}
+
+  - target: test-mongodb
+    shows: MongoDB keeps each acknowledged write through the loss of a node or a disk, resizes, and an upgrade from 7.0; a copy at a time is equal
+    protects: data
+    days: 14
+    waits: true
+    paths: kinds/mongodb/ +folder +data test/e2e/{mongodb,kindparts}_
+    parts:
+      - {name: losses, minutes: 10, with: {RUN: TestMongoDB/losses}}
+      - {name: reports, minutes: 12, with: {RUN: TestMongoDB/reports}}
+      - {name: times, minutes: 10, with: {RUN: TestMongoDB/times}}
+      - {name: upgrade, minutes: 10, with: {RUN: TestMongoDB/upgrade}}
 
   - target: test-databases
     shows: PostgreSQL and Valkey keep their data through full disks, damaged files, hangs, partitions and changes
@@ -132,6 +145,7 @@ targets:
         minutes: 15
         paths: +folder kinds/{postgresql,valkey}/
         with: {KINDS: kinds/postgresql kinds/valkey, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
+      - {name: mongodb, minutes: 8, paths: +folder kinds/mongodb/, with: {KINDS: kinds/mongodb, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
       - {name: cassandra, minutes: 15, paths: +folder kinds/cassandra/, with: {KINDS: kinds/cassandra, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
       - name: others
         minutes: 20
@@ -149,6 +163,7 @@ targets:
       - {name: postgresql, minutes: 8, paths: +folder kinds/postgresql/, with: {KINDS: kinds/postgresql, SKIP: /kubernetes}}
       - {name: valkey, minutes: 6, paths: +folder kinds/valkey/, with: {KINDS: kinds/valkey, SKIP: /kubernetes}}
       - {name: kubernetes, minutes: 15, paths: +kubernetes, with: {KINDS: "", RUN: TestLostQuorum/kubernetes}}
+      - {name: mongodb, minutes: 8, paths: +folder kinds/mongodb/, with: {KINDS: kinds/mongodb, SKIP: /kubernetes}}
       - name: others
         minutes: 12
         paths: +folder kinds/{nomad,swarm}/ examples/zookeeper/
@@ -162,6 +177,7 @@ targets:
     paths: +folder test/e2e/partition_
     parts:
       - {name: databases, minutes: 12, paths: "kinds/{postgresql,valkey}/", with: {KINDS: kinds/postgresql kinds/valkey}}
+      - {name: mongodb, minutes: 8, paths: kinds/mongodb/, with: {KINDS: kinds/mongodb}}
       - {name: schedulers, minutes: 12, paths: "kinds/{nomad,swarm}/", with: {KINDS: kinds/nomad kinds/swarm}}
       - {name: examples, minutes: 15, paths: "examples/*/", with: {KINDS: examples/rabbitmq examples/zookeeper}}
 
@@ -446,6 +462,7 @@ targets:
     parts:
       - {name: postgresql, minutes: 18, check: kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: 'TestKinds\b'}}
       - {name: valkey, minutes: 12, check: kinds/valkey/, with: {KINDS: kinds/valkey, RUN: 'TestKinds\b'}}
+      - {name: mongodb, minutes: 14, check: kinds/mongodb/, with: {KINDS: kinds/mongodb, RUN: 'TestKinds\b'}}
       - name: cassandra-nodes
         minutes: 20
         computes: true

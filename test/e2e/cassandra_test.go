@@ -17,63 +17,14 @@ const cqlClient = ". /test/client.sh\n"
 
 // TestCassandra takes three servers through what only sharded data needs. The conformance test has the rest.
 func TestCassandra(t *testing.T) {
-	b := databaseBox(t)
-
-	for _, c := range []struct {
-		name, image string
-		mishaps     []mishap
-	}{
-		{"losses", "cassandra", []mishap{{"power", cutCassandraPower}, {"disk", loseCassandraDisk}, {"undo", undoCassandraDeletion}}},
+	goThroughParts(t, "cassandra", map[string]int{"server": 3, "worker": 0}, []kindPart{
+		{"losses", "cassandra", []mishap{{"power", cutPower}, {"disk", loseCassandraDisk}, {"undo", deleteAndBringBack}}},
 		{"sizes", "cassandra", []mishap{{"refusals", refuseCassandraChanges}, {"worker", addAndRemoveCassandraWorker}, {"copy", copyCassandra}}},
 		{"upgrade", "cassandra-earlier", []mishap{{"upgrade", upgradeCassandra}}},
 		{"reports", "cassandra", cassandraReports},
 		{"operation", "cassandra", []mishap{
 			{"logins", connectToCassandra}, {"repairs", repairCassandra}, {"metrics", readCassandraMetrics}, {"parameters", tuneCassandra},
 		}},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			d := database{newKindTrialOf(t, b, "../../kinds/cassandra", filepath.Join(*kindImages, c.image+".tar"))}
-			d.name, d.shape = c.name, map[string]int{"server": 3, "worker": 0}
-
-			stages := []kindStage{{"create", d.create}}
-			for _, m := range c.mishaps {
-				stages = append(stages, kindStage{m.name, func(t *testing.T) {
-					m.run(t, d)
-					d.verify(t, m.name)
-				}})
-			}
-			d.run(t, append(stages, kindStage{"delete", d.delete}))
-		})
-	}
-}
-
-// underLoad makes a change while a client writes numbered rows without a pause. All that were acknowledged must be there afterwards.
-func underLoad(t *testing.T, d database, change func()) {
-	t.Helper()
-
-	table := fmt.Sprint("load", time.Now().Unix())
-	d.expect(t, "done", cqlClient+"cql 'CREATE TABLE trial."+table+" (id int PRIMARY KEY)' && echo done")
-
-	stop := d.client.keepRunning(t, "load.sh", table)
-	change()
-	acknowledged := stop()
-
-	out, err := d.client.try(t.Context(), "", "missing.sh", table)
-	if err != nil || out != "0" {
-		t.Fatalf("got %s rows missing and %v, want all that were acknowledged", out, err)
-	}
-	t.Log(acknowledged)
-}
-
-func cutCassandraPower(t *testing.T, d database) {
-	underLoad(t, d, func() {
-		holder := d.holder(t)
-		host, instance := d.b.instanceOf(t, holder)
-		d.b.lxc(t, host, "stop", "--force", instance)
-
-		d.client.write(t, "outage")
-		d.awaitSymptom(t, holder.Name)
-		d.b.awaitHealthy(t, d.name, 3)
 	})
 }
 
@@ -89,11 +40,6 @@ func loseCassandraDisk(t *testing.T, d database) {
 	for _, node := range d.others(t, model.VM{}) {
 		d.awaitOn(t, node, `[ "$(nodetool status | grep -c '^[UD][NJL] ')" = 3 ]`)
 	}
-}
-
-func undoCassandraDeletion(t *testing.T, d database) {
-	d.b.run(t, 15*time.Minute, "cluster", "delete", d.name)
-	d.b.run(t, 20*time.Minute, "deleted", "restore", d.name)
 }
 
 func refuseCassandraChanges(t *testing.T, d database) {

@@ -46,7 +46,7 @@ func (k *Kind) Access(v kind.View, user model.ClusterUser) (kind.Access, error) 
 func (k *Kind) Environment(v kind.View, user model.ClusterUser, c model.ClusterCredential) (model.ClientEnvironment, error) {
 	var failure error
 	spec, in := k.spec.Access, userScope(k, v, user, &failure)
-	in.Token = c.Token
+	in.Token, in.Certificate, in.Key = c.Token, c.Certificate, c.Key
 	env := model.ClientEnvironment{Variables: []model.ClientVariable{}, Files: map[string]string{caFile: c.CA}}
 	if c.Certificate != "" {
 		env.Files[certificateFile], env.Files[keyFile] = c.Certificate, c.Key

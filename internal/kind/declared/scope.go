@@ -25,6 +25,7 @@ type scope struct {
 	Invitation            []string
 	User                  userFacts
 	Token, Dir            string
+	Certificate, Key      string
 
 	kind *Kind
 	// logs are the units whose journals explain a failure on Node.

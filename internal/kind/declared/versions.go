@@ -2,6 +2,7 @@ package declared
 
 import (
 	"cmp"
+	"slices"
 
 	"golang.org/x/mod/semver"
 
@@ -14,6 +15,8 @@ type versionsSpec struct {
 	Downgrade string `yaml:"downgrade" input:"keyword patch|minor|major"`
 	// Programs is the component with which an image runs data that it has yet to convert. * stands for the major version.
 	Programs string `yaml:"programs" input:"text ..255"`
+	// Series lists minor versions, such as v8.0, each of which can use the data of the one before it.
+	Series []string `yaml:"series"`
 }
 
 // Values of the fields of versionsSpec.
@@ -41,9 +44,23 @@ type release struct {
 	versionsSpec
 }
 
+// successorOf returns the series that follows that of a version, or "".
+func (s versionsSpec) successorOf(version string) string {
+	i := slices.Index(s.Series, semver.MajorMinor(version))
+	if i < 0 || i == len(s.Series)-1 {
+		return ""
+	}
+
+	return s.Series[i+1]
+}
+
 // requiredSeries returns "" if one release can use the data of another, and otherwise the versions that
 // can, such as "v17.x". The later release knows both formats, so its rule comes first.
 func requiredSeries(from, to release) string {
+	if to.successorOf(from.version) == semver.MajorMinor(to.version) && semver.IsValid(to.version) {
+		return ""
+	}
+
 	mayChange := cmp.Or(to.Upgrade, from.Upgrade, partMajor)
 	if semver.Compare(to.version, from.version) < 0 {
 		mayChange = cmp.Or(from.Downgrade, to.Downgrade, partPatch)
@@ -62,6 +79,11 @@ func validateVersion(k *Kind, c *model.Cluster, from, to *model.NodeImage) error
 	series := requiredSeries(release{version, was.spec.Versions}, release{to.Version, now.spec.Versions})
 	if series == "" || k.Converts(c.Version, to) {
 		return nil
+	}
+
+	if next := now.spec.Versions.successorOf(version); next != "" && semver.Compare(to.Version, next) > 0 {
+		return model.Errorf(model.CodeInvalidEntity, "cluster %s has version %s, and cannot skip %s on its way to %s", c.Name, version, next, to.Version).
+			WithAction("change it to an image of %s.x first", next)
 	}
 
 	if now.isLaterSeries(c.Version, to) {

@@ -1,5 +1,8 @@
 #!/bin/sh
 # Writes numbered rows into a table until /running is deleted. /acknowledged gets the number of each that has succeeded.
+. /test/client.sh
+cql "CREATE TABLE trial.$1 (id int PRIMARY KEY)" >&2 || exit
+
 : >/acknowledged
 touch /running
 failed=0

@@ -32,6 +32,7 @@ type Recipe struct {
 	Directories  map[string]string `yaml:"directories"`
 	Customize    string            `yaml:"customize"`
 	Units        []string          `yaml:"units"`
+	Notice       string            `yaml:"notice" input:"text ..1024"`
 
 	// SuiteImplied is true if nobody has named a suite. Such a recipe stays on Debian 12, whose packages it names.
 	SuiteImplied bool

@@ -1,0 +1,165 @@
+"""Backups, and the restores and recoveries that give the data another history."""
+
+import contextlib
+import json
+import os
+import time
+from datetime import UTC, datetime
+from functools import partial
+from pathlib import Path
+
+import accounts
+import changes
+import joining
+import loading
+import members
+import node
+from bson import Int64, Timestamp
+from members import Lineage
+from node import Client, Failure
+from pymongo.errors import OperationFailure
+
+UNPACKING = Path("/data/unpacking")
+RESTORED = Path("/data/restored")
+# This file among restored data has the lineage that it is to begin.
+PENDING = "pleiad.lineage"
+DUMPED = Path("/run/mongodb/dumped")
+
+
+def catch_up() -> None:
+    """Waits until this member has all writes that were acknowledged before a backup began."""
+    with node.connect(members.find_primary()) as primary:
+        wanted = changes.last_entry(primary)["ts"]
+
+    with node.connect() as client:
+        DUMPED.write_text(history_of(client))
+        node.retry(300, lambda: require_committed(client, wanted))
+
+
+def confirm() -> None:
+    """Fails if a dump can have writes that a failover has undone, or still may."""
+    with node.connect() as client:
+        last = changes.last_entry(client)["ts"]
+        node.retry(300, lambda: require_committed(client, last))
+
+        if DUMPED.read_text() != history_of(client):
+            raise Failure("a failover has undone writes during the backup")
+
+
+def history_of(client: Client) -> str:
+    return f"{members.lineage_of(client)} {client.admin.command('replSetGetRBID')['rbid']}"
+
+
+def require_committed(client: Client, ts: Timestamp) -> None:
+    if not changes.first_from(client, ts):
+        raise Failure("the latest writes have not reached this member and a majority")
+
+
+def unpack(backup: str, target: str, lineage: str) -> None:
+    """Builds the restored database next to the running one."""
+    joining.discard(RESTORED)
+    joining.discard(UNPACKING)
+
+    try:
+        with loading.server(UNPACKING) as client:
+            last = loading.load_backup(UNPACKING, backup)
+            if target:
+                moment = None if target == "latest" else datetime.fromisoformat(target).astimezone(UTC).replace(tzinfo=None)
+                loading.load_changes(client, last, moment)
+
+            # The cluster has its own accounts.
+            client.admin["system.users"].delete_many({})
+            client.admin["system.roles"].delete_many({})
+
+        with node.connect() as running:
+            former = members.lineage_of(running) or Lineage()
+
+        (UNPACKING / "data" / PENDING).write_text(json.dumps(Lineage(int(lineage), former.recovered).tags()))
+        os.sync()
+        (UNPACKING / "data").rename(RESTORED)
+    finally:
+        joining.discard(UNPACKING)
+
+
+def restore(number: str) -> None:
+    """Makes this node the primary of the database that unpack has built. The others then see its lineage, and start over."""
+    if RESTORED.exists():
+        if node.DATA.exists() and has_data():
+            end_history()
+        replace_data()
+
+    pending = node.DATA / PENDING
+    lineage = members.lineage_in(json.loads(pending.read_text())) if pending.exists() else None
+    if not lineage or lineage.number != int(number):
+        raise Failure("the unpacked database is gone; restore the backup again")
+
+    begin(lineage)
+
+
+def has_data() -> bool:
+    """Returns False for what MongoDB has created after an interruption of replace_data."""
+    node.systemctl("start", "mongod")
+
+    with node.connect() as client:
+        return node.retry(600, lambda: members.lineage_of(client)) is not None
+
+
+def end_history() -> None:
+    """Stops the writes and saves them all, so that another restore can undo this one."""
+    with node.connect() as client:
+        node.retry(120, lambda: members.take_over(client))
+
+        for address in members.others_in(members.config_of(client)):  # then none of them can win an election
+            node.retry(120, partial(members.remove, client, address))
+
+        client.admin.command("replSetStepDown", 3600, secondaryCatchUpPeriodSecs=0, force=True)
+        stopped_at = datetime.now(UTC).replace(tzinfo=None)
+
+        node.systemctl("stop", "mongodb-changes")
+        try:
+            if node.retry(300, changes.is_open):
+                node.retry(300, lambda: changes.send_rest(client, stopped_at))
+            node.retry(300, lambda: changes.agent("close"))
+        except BaseException:
+            client.admin.command("replSetFreeze", 0)
+            raise
+        finally:
+            node.systemctl("start", "mongodb-changes")
+
+
+def replace_data() -> None:
+    node.systemctl("stop", "mongod")
+
+    joining.discard(node.DATA)
+    RESTORED.rename(node.DATA)
+    os.sync()
+
+
+def revive(number: str) -> None:
+    begin(Lineage(int(number), int(number)))
+
+
+def begin(lineage: Lineage) -> None:
+    node.systemctl("start", "mongod")
+    node.retry(1800, node.answers)
+
+    with node.connect() as client:
+        if members.lineage_of(client) != lineage:
+            members.lead_alone(client, lineage)
+
+        node.retry(120, lambda: outrank_former_primaries(client))
+        node.retry(120, lambda: accounts.apply(client))
+
+
+def outrank_former_primaries(client: Client) -> None:
+    """Moves the term of elections to the present second. Drivers ignore a primary whose term is below one that they have seen."""
+    term = int(time.time())
+
+    if client.admin.command("replSetGetStatus")["term"] < term - 120:
+        with contextlib.suppress(OperationFailure):
+            client.admin.command("replSetHeartbeat", node.REPLICA_SET, configVersion=-2, configTerm=-1, term=Int64(term), hbv=1)
+        raise Failure("the member has not taken a later term")
+
+    if not members.is_primary(client):
+        client.admin.command("replSetStepUp")
+    members.require_primary(client)

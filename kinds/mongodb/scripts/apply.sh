@@ -1,0 +1,3 @@
+#!/bin/sh
+[ "$1" = reload ] || exec mongodb-admin restart
+mongodb-admin reload

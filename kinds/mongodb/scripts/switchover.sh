@@ -1,0 +1,8 @@
+#!/bin/sh
+set -e
+. scripts/pleiad/retry.sh
+
+has_address() { ip -o address show to "$PLEIAD_ENDPOINT" | grep -q .; }
+
+mongodb-admin switchover
+retry 30 has_address
