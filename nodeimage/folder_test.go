@@ -176,6 +176,9 @@ func TestBuildFolder(t *testing.T) {
 	check(t, os.CopyFS(dir, keys))
 	const spec = "{type: OWN, endpoint: {scheme: tcp, port: 1}, roles: [{name: db, group: controlPlane, ports: [1], services: [db], ready: tool}]}"
 	check(t, writeAt(dir, "kind.yaml", []byte(spec), 0o644)) // the image has no Docker
+	recipe, err := os.ReadFile(filepath.Join(dir, "recipe.yaml"))
+	check(t, err)
+	check(t, writeAt(dir, "recipe.yaml", append(recipe, "\nnotice: read the licence\n"...), 0o644))
 	t.Cleanup(func() { check(t, removeTree(filepath.Join(cache, "kinds", "own"))) })
 	o := Options{Kind: dir, CacheDir: cache, Output: filepath.Join(t.TempDir(), "own.tar"), Repositories: []string{url + " signed key=" + dir + "/acme.asc"}}
 	build := func() (res Result, built []string) {
@@ -189,6 +192,9 @@ func TestBuildFolder(t *testing.T) {
 		return res, built
 	}
 	res, _ := build()
+	if got := strings.Join(res.Warnings, "\n"); !strings.HasSuffix(got, "read the licence") {
+		t.Errorf("got the warnings %q, want the recipe's notice", got)
+	}
 	if want := map[string]string{"debian": "bookworm", "db": "1.0", "plugin": "3.0", "tool": "4"}; !maps.Equal(res.Manifest.Components, want) {
 		t.Errorf("got the components %v, want %v", res.Manifest.Components, want)
 	}

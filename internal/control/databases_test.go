@@ -28,6 +28,11 @@ func TestKindLimitsChangesOfVersion(t *testing.T) {
 	w.Done(w.changeVersion(id, image("v19.0.0", "")))
 	_, err = w.changeVersion(id, first)
 	checkRefusal(t, err, "choose an image of v19.0.x")
+
+	const series = "versions: {upgrade: patch, series: [v19.0, v20.0, v21.0]}"
+	_, err = w.changeVersion(id, image("v21.0.0", series))
+	checkRefusal(t, err, "change it to an image of v20.0.x first")
+	w.Done(w.changeVersion(id, image("v20.0.3", series)))
 }
 
 func TestFailedUpgradeGoesBack(t *testing.T) {

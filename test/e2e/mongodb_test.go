@@ -27,6 +27,14 @@ func pymongo(code string) string {
 	return "python3 /test/client.py \"$(cat <<'PYTHON'\n" + code + "\nPYTHON\n)\""
 }
 
+func askMongoDB(t *testing.T, d database, code string) string {
+	t.Helper()
+
+	out, err := d.try(t, pymongo(code))
+	check(t, err)
+	return out
+}
+
 // asMember returns shell code for a node, which runs Python with a client that has all rights.
 func asMember(code string) string {
 	return "PYTHONPATH=/usr/local/lib/mongodb python3 -c 'import node; client = node.connect(); " + code + "'"
@@ -82,7 +90,7 @@ d.final.delete_many({'n': {'$gt': 2500}})
 d.final.aggregate([{'$match': {'n': {'$lt': 9}}}, {'$out': 'out'}])
 d.empty.create_index('at', expireAfterSeconds=10)
 d.command('collMod', 'empty', index={'name': 'at_1', 'expireAfterSeconds': 99})
-d.command('create', 'view', viewOn='final', pipeline=[{'$limit': 1}])
+d.command('create', 'view', viewOn='final', pipeline=[{'$match': {'n': 7}}])
 with client.start_session() as s, s.start_transaction():
     for n in range(17):
         d.wide.insert_one({'_id': n, 'text': str(n % 10) * (1 << 20)}, session=s)
@@ -97,9 +105,9 @@ from bson.raw_bson import RawBSONDocument
 raw = connect(document_class=RawBSONDocument)
 for name in sorted(set(client.list_database_names()) - {'admin', 'config', 'local', 'pleiad', 'trial'}):
     for c in sorted(client[name].list_collections(), key=lambda c: c['name']):
-        if c['name'].startswith('system.buckets.'):
+        if c['name'].startswith('system.'):
             continue
-        rows = sorted(row.raw for row in raw[name][c['name']].find()) if c['name'] != 'system.views' else []
+        rows = sorted(row.raw for row in raw[name][c['name']].find())
         indexes = list(client[name][c['name']].list_indexes()) if c['type'] != 'view' else []
         described = sorted(json_util.dumps(one, sort_keys=True) for one in [c['options'], *indexes])
         print(name, c['name'], len(rows), hashlib.sha256(b''.join(rows)).hexdigest()[:16], described)`
@@ -116,11 +124,11 @@ func copyMongoDB(t *testing.T, d database) {
 	d.switchOver(t)
 	d.expect(t, "done", pymongo("client.dumped.final.update_one({'n': 1}, {'$inc': {'n': 5000}}); print('done')"))
 
-	want, then := must(d.try(t, pymongo(mongoDigest))), must(d.try(t, pymongo(mongoNow)))
+	want, then := askMongoDB(t, d, mongoDigest), askMongoDB(t, d, mongoNow)
 	d.expect(t, "done", pymongo("client.drop_database('dumped'); client.drop_database('replayed'); print('done')"))
 
 	d.inCopy(t, []string{"--from-backup", d.name, "--time", then}, func() {
-		if got := must(d.try(t, pymongo(mongoDigest))); got != want {
+		if got := askMongoDB(t, d, mongoDigest); got != want {
 			t.Errorf("got the copy\n%s\nwant\n%s", got, want)
 		}
 	})
@@ -134,7 +142,7 @@ func restoreMongoDB(t *testing.T, d database) {
 	const states = "print(*[row['_id'] for row in db.states.find()], end='.')"
 
 	d.expect(t, "done", pymongo("db.states.insert_one({'_id': 'good'}); print('done')"))
-	then := must(d.try(t, pymongo(mongoNow)))
+	then := askMongoDB(t, d, mongoNow)
 	d.expect(t, "done", pymongo("db.states.insert_one({'_id': 'mistake'}); print('done')"))
 
 	stop := d.client.keepRunning(t, "load.sh", "connected")
@@ -159,7 +167,7 @@ func upgradeMongoDB(t *testing.T, d database) {
 
 	d.expect(t, "7.0.34", pymongo("print(client.server_info()['version'])"))
 	d.expect(t, "done", pymongo(variedChanges)+" earlier")
-	want := must(d.try(t, pymongo(mongoDigest)))
+	want := askMongoDB(t, d, mongoDigest)
 	backup := get[model.ClusterBackup](t, d.b, "cluster", "backup", "create", d.name)
 
 	d.image = filepath.Join(*kindImages, "mongodb.tar")

@@ -14,11 +14,16 @@ import (
 func (in *installation) explore(seed uint64) result {
 	r := rand.New(rand.NewPCG(seed, 0))
 	p := pick(r, slices.Concat(profiles[:1], profiles[:3], profiles[:5]))
-	if hasShards := seed%8 == 7; hasShards { // this leaves the runs of the other seeds as they are
+	voters, workers := pick(r, []int{1, 1, 1, 3, 3, 3, 5}), pick(r, []int{0, 0, 1, 2})
+
+	switch { // this leaves the runs of the other seeds as they are
+	case seed%8 == 7:
 		p = profiles[5]
+	case seed%16 == 3:
+		p, workers = profiles[6], 0
 	}
 
-	first := creation(p, pick(r, []int{1, 1, 1, 3, 3, 3, 5}), pick(r, []int{0, 0, 1, 2}))
+	first := creation(p, voters, workers)
 	s := chooseScene(p, r)
 
 	return in.run(first, func(w *world) iter.Seq[string] {

@@ -39,6 +39,7 @@ var profiles = []profile{
 	{name: "nomad", clusterType: "NOMAD", setting: "drainMinutes", values: []string{"7", "8", "26"}},
 	{name: "swarm", clusterType: "SWARM"},
 	{name: "cassandra", clusterType: "CASSANDRA", setting: "repairDays", values: []string{"5", "6", "9"}, sharded: true},
+	{name: "mongodb", clusterType: "MONGODB", setting: "cacheMb", values: []string{"300", "400", "666"}, restarts: true},
 }
 
 func (p profile) isKubernetes() bool { return p.clusterType == string(model.Kubernetes) }

@@ -74,11 +74,11 @@ var Types = []Type{
 		Action:  "undo the change that the message names",
 	},
 	{
-		Name: "WritesPossible", Of: "[PostgreSQL cluster](../use/postgresql-admin.md#what-healthy-means), Cassandra cluster",
+		Name: "WritesPossible", Of: "[PostgreSQL cluster](../use/postgresql-admin.md#what-healthy-means), Cassandra or MongoDB cluster",
 		Meaning: "Commits wait for a standby or a quorum, or the transaction ids are running out. It appears when that first happens, like the next five.",
 	},
 	{
-		Name: "StandbysAdvance", Of: "PostgreSQL cluster",
+		Name: "StandbysAdvance", Of: "PostgreSQL or MongoDB cluster",
 		Meaning: "A node that follows the primary is more than two minutes behind.",
 	},
 	{

@@ -10,5 +10,6 @@ expect "^$1\$" 'print(len(client.admin.command("hello")["hosts"]))'
 expect ServerSelectionTimeout "pymongo.MongoClient($plain, timeoutMS=1000).admin.command('ping')"
 expect 'requires authentication' "connect($plain).trial.kv.find_one()"
 expect 'not authorized' 'client.admin.command("createUser", "intruder", pwd="x", roles=["root"])'
+expect 'not authorized' 'client.local["oplog.rs"].find_one()'
 expect 'not authorized' 'client.config.pleiad.delete_many({})'
 expect 'not authorized' 'client.admin.command("replSetStepDown", 60)'

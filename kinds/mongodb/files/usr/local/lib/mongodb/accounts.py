@@ -10,8 +10,14 @@ from node import Client, Document
 SPACE = Path("/run/mongodb-space")
 MAJORITY = {"w": "majority", "wtimeout": 20_000}
 
-READ = ["readAnyDatabase", "clusterMonitor"]
+READ = ["readAnyDatabase"]
 WRITE = [*READ, "readWriteAnyDatabase", "dbAdminAnyDatabase"]
+
+# The role clusterMonitor could also read the oplog, which has the keys and accounts.
+MONITOR: list[Document] = [
+    {"resource": {"cluster": True}, "actions": ["hostInfo", "inprog", "replSetGetConfig", "replSetGetStatus", "serverStatus", "top"]},
+    {"resource": {"db": "", "collection": ""}, "actions": ["indexStats"]},
+]
 DELETE = [{"resource": {"db": "", "collection": ""}, "actions": ["remove", "dropCollection", "dropDatabase", "dropIndex", "compact"]}]
 
 
@@ -30,8 +36,8 @@ def apply(primary: Client, only_missing: bool = False) -> None:
         return
 
     full, logins = wanted()
-    set_role(primary, "writer", READ if full else WRITE, DELETE)
-    set_role(primary, "reader", READ, [])
+    set_role(primary, "writer", READ if full else WRITE, MONITOR + DELETE)
+    set_role(primary, "reader", READ, MONITOR)
 
     set_logins(primary, json.loads(logins))
 
@@ -42,10 +48,18 @@ def apply(primary: Client, only_missing: bool = False) -> None:
 
 def set_role(primary: Client, name: str, roles: list[str], privileges: list[Document]) -> None:
     present = primary.admin["system.roles"].find_one({"role": name, "db": "admin"})
-    if present and {r["role"] for r in present["roles"]} == set(roles):
+    if present and rights([r["role"] for r in present["roles"]], present["privileges"]) == rights(roles, privileges):
         return
 
     primary.admin.command("updateRole" if present else "createRole", name, roles=roles, privileges=privileges, writeConcern=MAJORITY)
+
+
+def rights(roles: list[str], privileges: list[Document]) -> set[str]:
+    return {*roles, *(action for privilege in privileges for action in privilege["actions"])}
+
+
+def may_write(client: Client) -> bool:
+    return client.admin["system.roles"].find_one({"role": "writer", "roles.role": "readWriteAnyDatabase"}) is not None
 
 
 def set_logins(primary: Client, logins: list[Document]) -> None:

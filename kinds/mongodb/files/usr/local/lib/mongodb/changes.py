@@ -109,9 +109,9 @@ def send_finished(client: Client) -> None:
 
         if not is_open():
             place = present  # a backup that starts from now on needs nothing earlier
-        elif not first or first["ts"] != place.ts:
-            agent("close", rfc3339(last_entry(client)["wall"]))  # the oplog has dropped entries that were not saved
-            place = present
+        elif first and first["ts"] != place.ts:
+            agent("close", rfc3339(first["wall"]))  # the oplog has dropped entries that were not saved
+            place = Place(first["ts"])
         else:
             place = send_file(client, place)
 

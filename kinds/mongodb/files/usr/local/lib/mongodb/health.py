@@ -60,18 +60,19 @@ def state_of(report: Document, config: Document) -> str:
 def review() -> None:
     with node.connect(seconds=5) as client:
         report = members.status(client)
-    primary = members.primary_in(report) if report else None
+        primary = members.primary_in(report) if report else None
+        is_full = primary is not None and not accounts.may_write(client)
 
     if not report or not primary or not takes_write(node.address_of(primary["name"])):
         print("WritesPossible: a write does not reach a majority; see which nodes are down with 'pleiad cluster check'")
         return
 
-    if accounts.is_full():
-        print("WritesPossible: the data disk is full; drop collections, or run 'pleiad cluster update NAME --data-disk-size GB'")
+    if is_full:
+        print("WritesPossible: the primary's data disk is full; drop collections, or run 'pleiad cluster update NAME --data-disk-size GB'")
 
     for member in report["members"]:
-        if member["stateStr"] == "SECONDARY" and members.lag(member, primary) > 60:
-            print(f"StandbysAdvance: {member['name']} is over a minute behind the primary; write less, or choose a larger flavor")
+        if member["stateStr"] == "SECONDARY" and members.lag(member, primary) > 120:
+            print(f"StandbysAdvance: {member['name']} is over two minutes behind the primary; write less, or choose a larger flavor")
 
 
 def takes_write(address: str) -> bool:

@@ -1,6 +1,5 @@
 """Backups, and the restores and recoveries that give the data another history."""
 
-import contextlib
 import json
 import os
 import time
@@ -17,7 +16,6 @@ import node
 from bson import Int64, Timestamp
 from members import Lineage
 from node import Client, Failure
-from pymongo.errors import OperationFailure
 
 UNPACKING = Path("/data/unpacking")
 RESTORED = Path("/data/restored")
@@ -147,19 +145,20 @@ def begin(lineage: Lineage) -> None:
         if members.lineage_of(client) != lineage:
             members.lead_alone(client, lineage)
 
-        node.retry(120, lambda: outrank_former_primaries(client))
+        node.retry(120, partial(advance_term, client, int(time.time())))
         node.retry(120, lambda: accounts.apply(client))
 
 
-def outrank_former_primaries(client: Client) -> None:
-    """Moves the term of elections to the present second. Drivers ignore a primary whose term is below one that they have seen."""
-    term = int(time.time())
+def advance_term(client: Client, term: int) -> None:
+    """Drivers ignore a primary whose term of election is below one that they have seen. No command sets the term, but a
+    member takes that of any request for its vote.
+    """
+    report = client.admin.command("replSetGetStatus")
 
-    if client.admin.command("replSetGetStatus")["term"] < term - 120:
-        with contextlib.suppress(OperationFailure):
-            client.admin.command("replSetHeartbeat", node.REPLICA_SET, configVersion=-2, configTerm=-1, term=Int64(term), hbv=1)
+    if report["term"] < term:
+        last = report["optimes"]["appliedOpTime"]
+        candidate = {"candidateIndex": 0, "configVersion": 0, "configTerm": 0, "lastAppliedOpTime": last, "lastWrittenOpTime": last}
+        client.admin.command({"replSetRequestVotes": 1, "setName": node.REPLICA_SET, "dryRun": True, "term": Int64(term), **candidate})
         raise Failure("the member has not taken a later term")
 
-    if not members.is_primary(client):
-        client.admin.command("replSetStepUp")
     members.require_primary(client)

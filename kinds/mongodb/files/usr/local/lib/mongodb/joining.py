@@ -60,7 +60,6 @@ def enter() -> None:
     with node.connect(members.find_primary()) as primary:
         follow_lineage(primary)
         members.add(primary, node.this().address)
-        members.give_votes(primary)
         accounts.apply(primary, only_missing=True)
 
 
@@ -69,15 +68,16 @@ def require_vote(client: Client) -> None:
     if report and report.get("tooStale"):
         start_over(keep=False)
 
-    if report and members.member_in(members.config_of(client), node.this().address) in voters(client):
+    if not report:
+        enter()
+    elif node.host_of(node.this().address) in voters(client):
         return
 
-    enter()
     raise Failure("this member has not caught up with the primary")
 
 
-def voters(client: Client) -> list[node.Document]:
-    return [m for m in members.config_of(client)["members"] if m["votes"]]
+def voters(client: Client) -> list[str]:
+    return [m["host"] for m in members.config_of(client)["members"] if m["votes"]]
 
 
 def follow_lineage(primary: Client) -> None:
@@ -95,7 +95,7 @@ def follow_lineage(primary: Client) -> None:
             raise Failure("the primary has data from before a restore or a recovery")
 
         start_over(keep=own.number < latest.recovered)  # it may have writes that the survivor had not got
-        members.add(primary, node.this().address)
+        node.retry(60, lambda: members.add(primary, node.this().address))
 
 
 def start_over(keep: bool) -> None:
@@ -178,7 +178,7 @@ def complete(roster: str) -> None:
     addresses = {line.split()[1] for line in roster.splitlines()}
 
     with node.connect(members.find_primary(), 3000) as primary:
-        voting = {node.address_of(m["host"]) for m in voters(primary)}
+        voting = {node.address_of(host) for host in voters(primary)}
         if addresses - voting:
             raise Failure(f"{min(addresses - voting)} has no vote yet")
 

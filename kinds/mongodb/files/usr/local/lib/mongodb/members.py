@@ -177,12 +177,16 @@ def take_over(client: Client) -> None:
     if is_primary(client):
         return
 
+    client.admin.command("replSetFreeze", 0)  # it may have stepped down a moment ago
+
     former = find_primary()
+    if former == node.this().address:
+        return
+
     for address in others_in(config_of(client)):
         if address != former:
             freeze(address)
 
-    client.admin.command("replSetFreeze", 0)  # it may have stepped down a moment ago
     step_down(former)
 
     def step_up() -> None:
