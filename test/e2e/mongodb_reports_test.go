@@ -54,6 +54,6 @@ print('done')`))
 
 func shrinkAndReplaceOne(t *testing.T, d database) {
 	underLoad(t, d, func() { d.resize(t, "server", 1) })
-	d.b.run(t, 10*time.Minute, "node", "replace", d.name, d.holder(t).Name)
+	d.b.run(t, 10*time.Minute, "node", "replace", d.holder(t).Name)
 	underLoad(t, d, func() { d.resize(t, "server", 3) })
 }

@@ -1,6 +1,8 @@
 package e2e
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -146,16 +148,17 @@ func restoreMongoDB(t *testing.T, d database) {
 	d.expect(t, "done", pymongo("db.states.insert_one({'_id': 'mistake'}); print('done')"))
 
 	stop := d.client.keepRunning(t, "load.sh", "connected")
-	out, notes, err := d.b.try(t, 15*time.Minute, "cluster", "backup", "restore", d.name, "--time", then, "--skip-last-backup")
-	if err != nil {
-		t.Fatalf("got %v: %s%s, want a restore", err, out, notes)
-	}
-
+	out := d.b.run(t, 15*time.Minute, "cluster", "backup", "restore", d.name, "--time", then, "--skip-last-backup", "-o", "json")
 	t.Log(stop())
 	d.expect(t, "good.", pymongo(states))
 
-	_, undo, _ := strings.Cut(out+notes, " --time ")
-	undo, _, _ = strings.Cut(undo, `"`)
+	var task model.Task
+	check(t, json.Unmarshal([]byte(out), &task))
+
+	var undo string
+	for _, step := range task.Steps {
+		undo = cmp.Or(undo, step.Options[model.OptionUndoTime])
+	}
 	d.b.run(t, 15*time.Minute, "cluster", "backup", "restore", d.name, "--time", undo)
 	d.expect(t, "good mistake.", pymongo(states))
 }

@@ -35,7 +35,7 @@ func (d *drainFlags) options() (types.DrainOptions, error) {
 func (d *drainFlags) confirmed(s *kit.Session, action string) (types.DrainOptions, error) {
 	o, err := d.options()
 	if err == nil && o.Force {
-		err = s.Prompt.Confirm(action + " and delete pods without regard to their disruption budgets")
+		err = s.Prompt.Confirm(action + " and remove nodes without waiting for their work or data to move, even against disruption budgets")
 	}
 	return o, err
 }
