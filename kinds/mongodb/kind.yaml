@@ -87,7 +87,8 @@ roles:
     survey: scripts/survey.sh
     review: mongodb-admin review
     drain: {run: '[ "$PLEIAD_FORCE" = true ] || mongodb-admin drain "$PLEIAD_SUBJECT_ADDRESS"', timeout: 300}
-    demote: {run: mongodb-admin demote "$PLEIAD_SUBJECT_ADDRESS", timeout: 300}
+    demote: &demote {run: mongodb-admin demote "$PLEIAD_SUBJECT_ADDRESS", timeout: 300}
+    forget: *demote # a repair may have added it again
     revive: {run: mongodb-admin revive "$PLEIAD_RESTORE_ID", timeout: 3600}
     backup: {run: scripts/backup.sh, timeout: 43200}
     unpack: {run: mongodb-admin unpack "$PLEIAD_BACKUP_ID" "$PLEIAD_RESTORE_TIME" "$PLEIAD_RESTORE_ID", timeout: 86400}

@@ -59,7 +59,11 @@ func fillMongoDB(t *testing.T, d database) {
 	primary := d.holder(t)
 	d.expect(t, "done", pymongo("db.large.insert_many([{}, {}]); print('done')"))
 
-	d.on(t, primary, "until grep -qs full /run/mongodb-space; do head -c 20M /dev/urandom >>/data/other; sync /data/other; sleep 0.2; done")
+	d.on(t, primary, `for size in $(seq 3000 20 4096); do
+  grep -qs full /run/mongodb-space && break
+  fallocate --length ${size}M /data/other
+  sleep 1
+done`)
 	d.repeat(t, "not authorized", pymongo("db.large.insert_one({})"))
 	d.awaitSymptom(t, "its data disk is full")
 

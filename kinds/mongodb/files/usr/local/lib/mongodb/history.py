@@ -2,7 +2,6 @@
 
 import json
 import os
-import time
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
@@ -81,17 +80,24 @@ def unpack(backup: str, target: str, lineage: str) -> None:
 
 def restore(number: str) -> None:
     """Makes this node the primary of the database that unpack has built. The others then see its lineage, and start over."""
-    if RESTORED.exists():
+    if pending_in(RESTORED, number):
         if node.DATA.exists() and has_data():
             end_history()
         replace_data()
 
-    pending = node.DATA / PENDING
-    lineage = members.lineage_in(json.loads(pending.read_text())) if pending.exists() else None
-    if not lineage or lineage.number != int(number):
+    lineage = pending_in(node.DATA, number)
+    if not lineage:
         raise Failure("the unpacked database is gone; restore the backup again")
 
     begin(lineage)
+
+
+def pending_in(folder: Path, number: str) -> Lineage | None:
+    """Returns None unless a folder has the data of this restore. One that was canceled may have left its own."""
+    file = folder / PENDING
+    lineage = members.lineage_in(json.loads(file.read_text())) if file.exists() else None
+
+    return lineage if lineage and lineage.number == int(number) else None
 
 
 def has_data() -> bool:
@@ -145,8 +151,14 @@ def begin(lineage: Lineage) -> None:
         if members.lineage_of(client) != lineage:
             members.lead_alone(client, lineage)
 
-        node.retry(120, partial(advance_term, client, int(time.time())))
-        node.retry(120, lambda: accounts.apply(client))
+        node.retry(120, lambda: advance_term(client, lineage.number // 1000))  # no replica set has an election each second
+
+    node.retry(120, apply_accounts)
+
+
+def apply_accounts() -> None:
+    with node.connect(members.find_primary()) as primary:
+        accounts.apply(primary)
 
 
 def advance_term(client: Client, term: int) -> None:
@@ -160,5 +172,3 @@ def advance_term(client: Client, term: int) -> None:
         candidate = {"candidateIndex": 0, "configVersion": 0, "configTerm": 0, "lastAppliedOpTime": last, "lastWrittenOpTime": last}
         client.admin.command({"replSetRequestVotes": 1, "setName": node.REPLICA_SET, "dryRun": True, "term": Int64(term), **candidate})
         raise Failure("the member has not taken a later term")
-
-    members.require_primary(client)
