@@ -144,8 +144,11 @@ def give_votes(primary: Client) -> None:
 
 def lead_alone(client: Client, lineage: Lineage) -> None:
     """Makes this node the only member, and waits until it is the primary."""
-    alone = [{"_id": 0, "host": node.host_of(node.this().address), "tags": lineage.tags()}]
+    address = node.this().address
     config = stored_config(client)
+
+    former = member_in(config, address) if config else None  # an address must keep its id
+    alone = [{"_id": former["_id"] if former else 0, "host": node.host_of(address), "tags": lineage.tags()}]
 
     if config:
         client.admin.command("replSetReconfig", config | {"members": alone}, force=True)
