@@ -181,7 +181,7 @@ test-kind-try: ## mend a kind with "kind try", and take the examples of "kind in
 
 .PHONY: test-ageing
 test-ageing: ## repeat the periodic jobs of Kubernetes and of each folder in KINDS, ROUNDS (200) times; nothing may grow
-	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestKindsAge)' E2E_FLAGS='-age-rounds $(or $(ROUNDS),200)'
+	$(MAKE) --no-print-directory test-kinds RUN='$(or $(RUN),TestKindsAge)' E2E_FLAGS='-age-rounds $(or $(ROUNDS),200) -age-validity $(or $(VALIDITY),1m)'
 
 .PHONY: test-partitions
 test-partitions: ## cut a minority of the voters off from a cluster of each folder in KINDS

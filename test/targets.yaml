@@ -55,7 +55,10 @@ targets:
     parts:
       - {name: postgresql, minutes: 18, paths: +folder kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: TestKindsAge/postgresql}}
       - {name: valkey, minutes: 12, paths: +folder kinds/valkey/, with: {KINDS: kinds/valkey, RUN: TestKindsAge/valkey}}
-      - {name: cassandra, minutes: 20, paths: +folder kinds/cassandra/, with: {KINDS: kinds/cassandra, RUN: TestKindsAge/cassandra, ROUNDS: "60"}}
+      - name: cassandra
+        minutes: 20
+        paths: +folder kinds/cassandra/
+        with: {KINDS: kinds/cassandra, RUN: TestKindsAge/cassandra, ROUNDS: "60", VALIDITY: 10m}
       - {name: mongodb, minutes: 15, paths: +folder kinds/mongodb/, with: {KINDS: kinds/mongodb, RUN: TestKindsAge/mongodb}}
       - {name: kubernetes, minutes: 12, paths: +kubernetes, with: {KINDS: kinds/valkey, RUN: TestKindsAge/kubernetes}}
       - name: schedulers

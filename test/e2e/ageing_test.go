@@ -21,7 +21,10 @@ import (
 	"github.com/pleiad/pleiad/internal/store/blob/s3test"
 )
 
-var ageRounds = flag.Int("age-rounds", 200, "`number` of times that TestKindsAge runs each job")
+var (
+	ageRounds   = flag.Int("age-rounds", 200, "`number` of times that TestKindsAge runs each job")
+	ageValidity = flag.Duration("age-validity", time.Minute, "how long a kind's certificates last; a node gets no new one while it joins")
+)
 
 //go:embed testdata/census.sh
 var censusScript string
@@ -48,7 +51,7 @@ func TestKindsAge(t *testing.T) {
 }
 
 func ageKind(t *testing.T, folder string) {
-	validity := time.Minute
+	validity := *ageValidity
 	if strings.Contains(string(must(os.ReadFile(filepath.Join(folder, "kind.yaml")))), " restart:") {
 		validity = 24 * time.Hour // a renewal would restart the software, and hide what it leaks
 	}
