@@ -10,7 +10,7 @@ secrets:
   users: {type: ca, rotation: quiet, description: the CA of people's certificates}
   members: {type: password, rotation: quiet, description: the key with which the members and Pleiad log in}
 versions: {upgrade: patch, downgrade: patch, series: [v7.0, v8.0, v8.2, v8.3]}
-words: {server: the database, force: does not wait for the primary to step down}
+words: {server: the database}
 
 settings:
   - name: cacheMb
@@ -86,7 +86,7 @@ roles:
     complete: {run: mongodb-admin complete "$PLEIAD_ROSTER", timeout: 3600}
     survey: scripts/survey.sh
     review: mongodb-admin review
-    drain: {run: '[ "$PLEIAD_FORCE" = true ] || mongodb-admin drain "$PLEIAD_SUBJECT_ADDRESS"', timeout: 300}
+    drain: {run: mongodb-admin drain "$PLEIAD_SUBJECT_ADDRESS", timeout: 300}
     demote: &demote {run: mongodb-admin demote "$PLEIAD_SUBJECT_ADDRESS", timeout: 300}
     forget: *demote # a repair may have added it again
     revive: {run: mongodb-admin revive "$PLEIAD_RESTORE_ID", timeout: 3600}

@@ -18,7 +18,7 @@ SET_ASIDE = Path("/data/.pleiad/damaged")
 
 def found() -> None:
     """Runs on all first servers. The one with the latest data leads, because no majority of another cluster's disks can vote."""
-    node.retry(DAY, elect_founder)
+    node.retry(600, elect_founder)
     join()
 
 
