@@ -1,10 +1,9 @@
 package e2e
 
 import (
-	"cmp"
-	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -152,18 +151,16 @@ func restoreMongoDB(t *testing.T, d database) {
 	d.expect(t, "done", pymongo("db.states.insert_one({'_id': 'mistake'}); print('done')"))
 
 	stop := d.client.keepRunning(t, "load.sh", "connected")
-	out := d.b.run(t, 15*time.Minute, "cluster", "backup", "restore", d.name, "--time", then, "--skip-last-backup", "-o", "json")
+	out := d.b.run(t, 15*time.Minute, "cluster", "backup", "restore", d.name, "--time", then, "--skip-last-backup", "--yes", "-o", "table")
 	t.Log(stop())
 	d.expect(t, "good.", pymongo(states))
 
-	var task model.Task
-	check(t, json.Unmarshal([]byte(out), &task))
-
-	var undo string
-	for _, step := range task.Steps {
-		undo = cmp.Or(undo, step.Options[model.OptionUndoTime])
+	undo := regexp.MustCompile(`To undo the restore, run "pleiad (.*)"`).FindStringSubmatch(out)
+	if undo == nil {
+		t.Fatalf("got %q, want a command that undoes the restore", out)
 	}
-	d.b.run(t, 15*time.Minute, "cluster", "backup", "restore", d.name, "--time", undo)
+
+	d.b.run(t, 15*time.Minute, strings.Fields(undo[1])...)
 	d.expect(t, "good mistake.", pymongo(states))
 }
 
