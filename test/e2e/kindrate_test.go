@@ -38,6 +38,7 @@ func compareRates(t *testing.T, b *box, folder string) {
 	}
 	k.shape["server"] = 3
 	k.create(t)
+	b.run(t, 5*time.Minute, "cluster", "backup", "create", k.name) // it opens a change log, and the next is an hour away
 
 	nodes := get[[]model.VM](t, b, "cluster", "list-vms", k.name)
 	var addresses []string

@@ -6,7 +6,7 @@ home=/data/by-hand
 
 if [ "$1" = stop ]; then
   systemctl stop by-hand
-  systemctl start cassandra
+  systemctl start cassandra cassandra-repair.timer
   exit
 fi
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Prints the writes per second of cqlsh's COPY, with one row in each request. Arguments name the nodes that are set up by hand.
 set -e
-rows=30000
+rows=12000
 
 [ $# = 0 ] || set -- --username cassandra --password cassandra "$1"
 run() {
