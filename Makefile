@@ -374,9 +374,10 @@ bench-backups: image ## compare the backup of a volume of VOLUME_GB (10) with re
 	$(E2E) -volume-gb $(or $(VOLUME_GB),10)
 
 .PHONY: bench-kinds
+bench-kinds: RUN = TestKindRate
 bench-kinds: KINDS = kinds/cassandra kinds/mongodb
 bench-kinds: ## compare the writes of each folder in KINDS (Cassandra and MongoDB) with the same set-up by hand
-	$(MAKE) --no-print-directory test-kinds KINDS='$(KINDS)' RUN=TestKindRate E2E_FLAGS='-rate-rounds 3'
+	$(MAKE) --no-print-directory test-kinds KINDS='$(KINDS)' RUN='$(RUN)' E2E_FLAGS='-rate-rounds 3'
 
 .PHONY: bench-scale
 bench-scale: image ## measure 10,000 clusters on simulated hosts, and compare with the commit BASELINE
