@@ -16,7 +16,8 @@ cat /etc/mongodb/tls/cert.pem /etc/mongodb/tls/key.pem >$home/server.pem
 
 systemd-run --unit by-hand --collect --uid mongodb --property LimitNOFILE=1048576 /usr/local/bin/mongod --dbpath $home/data --replSet by-hand \
   --bind_ip_all --keyFile /etc/mongodb/keys --wiredTigerCacheSizeGB 0.25 --oplogSize 400 --tlsMode requireTLS \
-  --tlsCertificateKeyFile $home/server.pem --tlsCAFile /etc/mongodb/tls/ca.pem --tlsAllowConnectionsWithoutCertificates
+  --tlsCertificateKeyFile $home/server.pem --tlsCAFile /etc/mongodb/tls/ca.pem --tlsAllowConnectionsWithoutCertificates \
+  --setParameter shutdownTimeoutMillisForSignaledShutdown=1000
 
 # The last node sets the three up.
 shift
