@@ -15,7 +15,8 @@ import (
 
 var rateRounds = flag.Int("rate-rounds", 0, "`number` of times that TestKindRate measures each side")
 
-const agentUnits = "pleiad-agent pleiad-disk-guard keepalived"
+// agentUnits has a pattern, because only some kinds have the guard.
+const agentUnits = "pleiad-agent keepalived 'pleiad-disk-guard*'"
 
 // TestKindRate is the benchmark of "make bench-kinds", and asserts no speed. It alternates between three servers and the
 // same software set up by hand on their nodes. While one side is measured, no program of the other runs.
@@ -63,7 +64,7 @@ func compareRates(t *testing.T, b *box, folder string) {
 		theirs = append(theirs, k.client.rate(t, addresses...))
 
 		byHand("stop")
-		onAll("systemctl start " + agentUnits)
+		onAll("systemctl start --all " + agentUnits)
 		k.client.write(t, "measured")
 		b.awaitHealthy(t, k.name, len(nodes))
 	}
