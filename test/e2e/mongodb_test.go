@@ -101,6 +101,7 @@ with client.start_session() as s, s.start_transaction():
         d.wide.insert_one({'_id': n, 'text': str(n % 10) * (1 << 20)}, session=s)
 client[args[0] + 'gone'].rows.insert_one({})
 client.drop_database(args[0] + 'gone')
+d.out.rename('last')  # a backup must work right after this
 print('done')`
 
 // mongoDigest prints a hash of each collection with its options and indexes.

@@ -26,6 +26,8 @@ DUMPED = Path("/run/mongodb/dumped")
 def catch_up() -> None:
     """Waits until this member has all writes that were acknowledged before a backup began."""
     with node.connect(members.find_primary()) as primary:
+        # mongodump begins with the last entry, and would refuse a rename that is already over.
+        primary.admin.command("appendOplogNote", data={"msg": "a backup begins"})
         wanted = changes.last_entry(primary)["ts"]
 
     with node.connect() as client:
