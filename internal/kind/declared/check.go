@@ -26,6 +26,7 @@ var (
 	roleFormat     = newFormat(`[a-z][a-z0-9]{0,19}`, "up to 20 lower-case letters and digits")
 	settingFormat  = newFormat(`[a-z][A-Za-z0-9]{0,39}`, "a name such as maxMemory")
 	nameFormat     = newFormat(`[A-Za-z0-9][A-Za-z0-9._-]{0,62}`, "a name of letters, digits, dots, hyphens and underscores")
+	seriesFormat   = newFormat(`v(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)`, "a major and a minor version, such as v8.0")
 	wordFormat     = newFormat(`[A-Z][A-Za-z0-9]{0,62}`, "one word that starts with a capital")
 	schemeFormat   = newFormat(`[a-z][a-z0-9+.-]*`, "the scheme of a URL, such as https")
 	pathFormat     = newFormat(`(/\.?[A-Za-z0-9_@+-][A-Za-z0-9._@+-]*)+`, "an absolute path without spaces")
@@ -98,6 +99,7 @@ func (l *loader) checkKind() {
 	}
 	l.checkSecret("secrets."+secretCA, secretCA, secretCA)
 	l.checkSettings()
+	l.checkSeries()
 	l.checkConditions()
 	l.checkAccess()
 }

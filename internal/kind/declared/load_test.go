@@ -59,6 +59,8 @@ func TestLoadNamesFileAndLine(t *testing.T) {
 		{"kind.yaml", "votes: true", "symptoms: {torn: {remedy: reset}}", "kind.yaml:8: roles.0.symptoms: the remedy reset sets the files of a data disk aside"},
 		{"kind.yaml", "votes: true", "symptoms: {busy: {working: true, permanent: true}}", "kind.yaml:8: roles.0.symptoms.busy.working: a working node is left alone"},
 		{"kind.yaml", "votes: true", "space: protect", "kind.yaml:8: roles.0.space: this script is about a data disk"},
+		{"kind.yaml", "roles:", "versions: {series: [7.0, v8.0]}\nroles:", "kind.yaml:5: versions.series.0: must be a major and a minor version"},
+		{"kind.yaml", "roles:", "versions: {series: [v8.0, v7.0]}\nroles:", "kind.yaml:5: versions.series.1: must be later than v8.0"},
 		{"kind.yaml", "roles:", "versions: {upgrade: any}\nroles:", "kind.yaml:5: versions.upgrade: must be patch, minor or major"},
 		{"kind.yaml", "SMALL", "small", "kind.yaml:1: type: must be up to 30 capitals"},
 		{"kind.yaml", ".Node.Name", ".Node.Nam", "kind.yaml:13: roles.0.join.args: at <.Node.Nam>: can't evaluate field Nam"},

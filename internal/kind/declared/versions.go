@@ -2,6 +2,7 @@ package declared
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"golang.org/x/mod/semver"
@@ -42,6 +43,19 @@ func seriesOf(version, mayChange string) string {
 type release struct {
 	version string
 	versionsSpec
+}
+
+func (l *loader) checkSeries() {
+	series := l.kind.spec.Versions.Series
+
+	for i, version := range series {
+		path := fmt.Sprint("versions.series.", i)
+		l.checkFormat(path, version, seriesFormat)
+
+		if i > 0 && semver.IsValid(version) && semver.Compare(version, series[i-1]) <= 0 {
+			l.errorf(path, "must be later than %s; list the oldest first", series[i-1])
+		}
+	}
 }
 
 // successorOf returns the series that follows that of a version, or "".
