@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"context"
 	"flag"
 	"os"
 	"path/filepath"
@@ -77,8 +78,12 @@ func compareRates(t *testing.T, b *box, folder string) {
 func (c *kindClient) rate(t *testing.T, byHand ...string) (perSecond float64) {
 	t.Helper()
 
-	eventually(t, "the load runs", 15*time.Minute, func() (bool, string) {
-		out, err := c.try(t.Context(), "", "rate.sh", byHand...)
+	const limit = 6 * time.Minute // the nodes that are set up by hand may still be starting
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	defer cancel()
+
+	eventually(t, "the load runs", limit, func() (bool, string) {
+		out, err := c.try(ctx, "", "rate.sh", byHand...)
 		if err != nil {
 			return false, err.Error()
 		}
