@@ -48,7 +48,7 @@ targets:
       - {name: handovers, minutes: 15, with: {RUN: TestHandovers}}
 
   - target: test-ageing
-    shows: after 200 backups, checks and logins (Cassandra 60), a cluster has no more files, processes, memory, objects or records than after a quarter
+    shows: the files, processes, memory, objects and records of a cluster stop growing within 200 backups, checks and logins (60 for Cassandra)
     protects: data
     days: 30
     paths: +data +trial test/e2e/{ageing_,testdata/census}

@@ -23,7 +23,7 @@ import (
 
 var (
 	ageRounds   = flag.Int("age-rounds", 200, "`number` of times that TestKindsAge runs each job")
-	ageValidity = flag.Duration("age-validity", time.Minute, "how long a kind's certificates last; a node gets no new one while it joins")
+	ageValidity = flag.Duration("age-validity", time.Minute, "how long a kind's certificates last in TestKindsAge")
 )
 
 //go:embed testdata/census.sh

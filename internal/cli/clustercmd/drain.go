@@ -35,7 +35,7 @@ func (d *drainFlags) options() (types.DrainOptions, error) {
 func (d *drainFlags) confirmed(s *kit.Session, action string) (types.DrainOptions, error) {
 	o, err := d.options()
 	if err == nil && o.Force {
-		err = s.Prompt.Confirm(action + " and remove nodes without waiting for their work or data to move, even against disruption budgets")
+		err = s.Prompt.Confirm(action + " and remove nodes by force, which ignores the disruption budgets of pods, and does not let sharded data move first")
 	}
 	return o, err
 }

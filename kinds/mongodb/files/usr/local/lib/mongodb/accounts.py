@@ -26,7 +26,7 @@ def is_full() -> bool:
 
 
 def wanted() -> tuple[bool, str]:
-    """Returns all that apply depends on."""
+    """Returns the inputs of apply, so that a caller can tell whether they have changed."""
     return is_full(), (node.CONFIG / "logins.json").read_text()
 
 

@@ -29,7 +29,7 @@ def watch() -> NoReturn:
         (RUN / "state.new").write_text(f"{int(time.time()) + VALID_SECONDS} {state}\n")
         (RUN / "state.new").rename(RUN / "state")
 
-        if client is not known:  # from now on, silence means that this process hangs
+        if client is not known:  # a mongod that has answered once is no longer starting
             (RUN / "answered").write_text(str(client.admin.command("serverStatus")["pid"]))
             (node.DATA / "pleiad.damaged").unlink(missing_ok=True)
             known = client

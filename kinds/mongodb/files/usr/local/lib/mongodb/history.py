@@ -153,7 +153,8 @@ def begin(lineage: Lineage) -> None:
         if members.lineage_of(client) != lineage:
             members.lead_alone(client, lineage)
 
-        node.retry(120, lambda: advance_term(client, lineage.number // 1000))  # no replica set has an election each second
+        # The time in seconds is above all earlier terms, because they grow by less than one a second.
+        node.retry(120, lambda: advance_term(client, lineage.number // 1000))
 
     node.retry(120, apply_accounts)
 

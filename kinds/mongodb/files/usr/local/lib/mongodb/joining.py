@@ -17,7 +17,7 @@ SET_ASIDE = Path("/data/.pleiad/damaged")
 
 
 def found() -> None:
-    """Runs on all first servers. The one with the latest data leads, because no majority of another cluster's disks can vote."""
+    """Runs on all first servers. Their disks may come from a deleted cluster, so the one with the latest data leads."""
     node.retry(600, elect_founder)
     join()
 

@@ -1,4 +1,4 @@
-"""Builds a database from a backup and the change log, in a MongoDB of its own that only root can reach."""
+"""Builds a database from a backup and the change log, in a MongoDB of its own that has no network port."""
 
 import contextlib
 import json
@@ -32,18 +32,9 @@ def server(work: Path) -> Iterator[Client]:
         folder.mkdir(mode=0o700)
         shutil.chown(folder, "mongodb", "mongodb")
 
-    # Documents that have expired since then must stay until the entries that refer to them are applied.
-    command: list[str | Path] = [
-        "mongod",
-        "--dbpath",
-        work / "data",
-        "--bind_ip",
-        work / "mongod.sock",
-        "--nounixsocket",
-        "--logpath",
-        work / "log",
-    ]
-    command += ["--wiredTigerCacheSizeGB", "0.25", "--setParameter", "ttlMonitorEnabled=false"]
+    command = ["mongod", f"--dbpath={work}/data", f"--logpath={work}/log", f"--bind_ip={work}/mongod.sock", "--nounixsocket"]
+    command += ["--wiredTigerCacheSizeGB=0.25"]
+    command += ["--setParameter=ttlMonitorEnabled=false"]  # later entries can refer to documents that have expired by now
 
     with subprocess.Popen(command, user="mongodb", group="mongodb", extra_groups=[], cwd="/") as process:
         try:

@@ -206,4 +206,4 @@ def freeze(address: str) -> None:
         with node.connect(address, 5) as client:
             client.admin.command("replSetFreeze", 15)
     except PyMongoError:
-        pass  # one that is down does not run for it
+        pass  # a member that is down cannot be elected
