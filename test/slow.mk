@@ -167,7 +167,7 @@ test-providers: ## sign in at a real Samba domain controller, and at the Dex in 
 	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' ./internal/control/tenant/accounts
 
 # These need no add-ons, so they take the image that `make test` has built.
-test-cassandra test-databases test-essentials test-kinds test-kinds-kvm test-mongodb: E2E_IMAGE = $(CORE_IMAGE)
+test-cassandra test-databases test-essentials test-kafka test-kinds test-kinds-kvm test-mongodb: E2E_IMAGE = $(CORE_IMAGE)
 test-histories test-large-database test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
 
 .PHONY: test-kinds
@@ -239,6 +239,14 @@ test-cassandra: core-image ## take real Cassandra clusters through losses, resiz
 	$(if $(findstring upgrade,$(or $(RUN),upgrade)),bin/pleiad image build cassandra --file dist/cassandra-earlier.tar --cache-dir $(CACHE) \
 	  --version v5.0.6 --source cassandra=kinds/cassandra/test/earlier.lock)
 	$(E2E) -run '$(or $(RUN),TestCassandra)' -databases
+
+.PHONY: test-kafka
+test-kafka: core-image ## take real Kafka clusters through losses, resizes and an upgrade while a client writes
+	@hack/install run lxd test
+	$(call kind_images,kinds/kafka)
+	$(if $(findstring upgrade,$(or $(RUN),upgrade)),bin/pleiad image build kafka --file dist/kafka-earlier.tar --cache-dir $(CACHE) \
+	  --version v4.3.2 --source kafka=kinds/kafka/test/earlier.lock)
+	$(E2E) -run '$(or $(RUN),TestKafka)' -databases
 
 .PHONY: test-mongodb
 test-mongodb: core-image ## take real MongoDB clusters through losses, restores to a time and an upgrade while a client writes

@@ -59,6 +59,7 @@ targets:
         minutes: 20
         paths: +folder kinds/cassandra/
         with: {KINDS: kinds/cassandra, RUN: TestKindsAge/cassandra, ROUNDS: "60", VALIDITY: 10m}
+      - {name: kafka, minutes: 20, paths: +folder kinds/kafka/, with: {KINDS: kinds/kafka, RUN: TestKindsAge/kafka}}
       - {name: mongodb, minutes: 15, paths: +folder kinds/mongodb/, with: {KINDS: kinds/mongodb, RUN: TestKindsAge/mongodb}}
       - {name: kubernetes, minutes: 12, paths: +kubernetes, with: {KINDS: kinds/valkey, RUN: TestKindsAge/kubernetes}}
       - name: schedulers
@@ -88,6 +89,18 @@ targets:
       - {name: upgrade, minutes: 12, with: {RUN: TestCassandra/upgrade}}
       - {name: reports, minutes: 15, with: {RUN: TestCassandra/reports}}
       - {name: operation, minutes: 15, with: {RUN: TestCassandra/operation}}
+
+  - target: test-kafka
+    shows: Kafka keeps each acknowledged record through the loss of a node or a disk, resizes, and an upgrade from 4.3; a copy is equal
+    protects: data
+    days: 14
+    paths: kinds/kafka/ +folder +data test/e2e/{kafka,kindparts}_
+    parts:
+      - {name: losses, minutes: 12, with: {RUN: TestKafka/losses}}
+      - {name: copy, minutes: 10, with: {RUN: TestKafka/copy}}
+      - {name: upgrade, minutes: 10, with: {RUN: TestKafka/upgrade}}
+      - {name: reports, minutes: 15, with: {RUN: TestKafka/reports}}
+      - {name: operation, minutes: 10, with: {RUN: TestKafka/operation}}
 
   - target: test-mongodb
     shows: MongoDB keeps each acknowledged write through the loss of a node or a disk, resizes, and an upgrade from 7.0; a copy at a time is equal
@@ -149,6 +162,7 @@ targets:
         paths: +folder kinds/{postgresql,valkey}/
         with: {KINDS: kinds/postgresql kinds/valkey, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
       - {name: mongodb, minutes: 8, paths: +folder kinds/mongodb/, with: {KINDS: kinds/mongodb, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
+      - {name: kafka, minutes: 15, paths: +folder kinds/kafka/, with: {KINDS: kinds/kafka, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
       - {name: cassandra, minutes: 15, paths: +folder kinds/cassandra/, with: {KINDS: kinds/cassandra, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
       - name: others
         minutes: 20
@@ -181,6 +195,7 @@ targets:
     parts:
       - {name: databases, minutes: 12, paths: "kinds/{postgresql,valkey}/", with: {KINDS: kinds/postgresql kinds/valkey}}
       - {name: mongodb, minutes: 8, paths: kinds/mongodb/, with: {KINDS: kinds/mongodb}}
+      - {name: kafka, minutes: 12, paths: kinds/kafka/, with: {KINDS: kinds/kafka}}
       - {name: schedulers, minutes: 12, paths: "kinds/{nomad,swarm}/", with: {KINDS: kinds/nomad kinds/swarm}}
       - {name: examples, minutes: 15, paths: "examples/*/", with: {KINDS: examples/rabbitmq examples/zookeeper}}
 
@@ -466,6 +481,7 @@ targets:
       - {name: postgresql, minutes: 18, check: kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: 'TestKinds\b'}}
       - {name: valkey, minutes: 12, check: kinds/valkey/, with: {KINDS: kinds/valkey, RUN: 'TestKinds\b'}}
       - {name: mongodb, minutes: 14, check: kinds/mongodb/, with: {KINDS: kinds/mongodb, RUN: 'TestKinds\b'}}
+      - {name: kafka, minutes: 20, computes: true, check: kinds/kafka/, with: {KINDS: kinds/kafka, RUN: 'TestKinds\b'}}
       - name: cassandra-nodes
         minutes: 20
         computes: true

@@ -28,8 +28,8 @@ type profile struct {
 	restarts bool
 	// keepsVotes is set if a node that has left counts as a voter until the others forget it.
 	keepsVotes bool
-	// sharded is set if each node has a share of the data, and none votes.
-	sharded bool
+	// sharded is set if each node has a share of the data, and leaderless if any one node is a quorum.
+	sharded, leaderless bool
 }
 
 var profiles = []profile{
@@ -38,8 +38,9 @@ var profiles = []profile{
 	{name: "kubernetes", clusterType: "KUBERNETES", setting: "maxPods", values: []string{"111", "112", "166"}},
 	{name: "nomad", clusterType: "NOMAD", setting: "drainMinutes", values: []string{"7", "8", "26"}},
 	{name: "swarm", clusterType: "SWARM"},
-	{name: "cassandra", clusterType: "CASSANDRA", setting: "repairDays", values: []string{"5", "6", "9"}, sharded: true},
+	{name: "cassandra", clusterType: "CASSANDRA", setting: "repairDays", values: []string{"5", "6", "9"}, sharded: true, leaderless: true},
 	{name: "mongodb", clusterType: "MONGODB", setting: "cacheMb", values: []string{"300", "400", "666"}, restarts: true},
+	{name: "kafka", clusterType: "KAFKA", setting: "retentionHours", values: []string{"24", "48", "666"}, restarts: true, sharded: true},
 }
 
 func (p profile) isKubernetes() bool { return p.clusterType == string(model.Kubernetes) }

@@ -9,7 +9,7 @@ import (
 	"github.com/pleiad/pleiad/internal/store"
 )
 
-// Sharded data is modeled as the set of the disks that have a share. The log is then the same on all nodes, and one of them is a quorum.
+// Sharded data is modeled as the set of the disks that have a share. The log is then the same on all nodes.
 
 // takeShare is called when a node founds or joins. An empty disk takes the place of one that the cluster has given up.
 func takeShare(n *node) {

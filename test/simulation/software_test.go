@@ -123,7 +123,7 @@ func (w *world) quorum() quorum {
 		}
 	}
 
-	if w.profile.sharded {
+	if w.profile.leaderless {
 		return quorum{voters: 1, working: min(q.working, 1)}
 	}
 	return q

@@ -1,0 +1,119 @@
+"""How a broker leaves for good."""
+
+import math
+from contextlib import suppress
+
+import layout
+import moving
+import node
+import server
+from cluster import Cluster, Member
+
+# With it, Kafka puts no new partitions on a broker.
+CORDON = "cordoned.log.dirs"
+
+# Uneven partitions, and the next records, need the rest of the disks.
+MOST_USED = 0.7
+
+
+def needs(cluster: Cluster) -> list[tuple[int, str]]:
+    """Returns the numbers of nodes that the data needs, each with its cause and advice."""
+    partitions = [p for p in cluster.partitions_with_moves() if not p.is_internal]
+    if not partitions:
+        return []
+
+    widest = max(partitions, key=lambda p: len(p.replicas))
+    copies = len(widest.replicas)
+
+    cluster.note_sizes(partitions)
+    disks = math.ceil(sum(p.size * len(p.replicas) for p in partitions) / (node.this().disk_mb * MOST_USED * 2**20))
+
+    return [
+        (copies, f"topic {widest.key.topic} has {copies} copies; keep the nodes, or create a smaller cluster from a backup"),
+        (disks, "fewer disks would be over 70% full; keep the nodes, or run 'pleiad cluster update NAME --data-disk-size GB'"),
+    ]
+
+
+def fewest() -> None:
+    for nodes, reason in needs(Cluster()):
+        print(nodes, reason)
+
+
+def shed() -> None:
+    cluster = Cluster()
+    own = node.identity().id
+
+    others = len(node.retry(120, cluster.racks).keys() - {own})
+    for nodes, reason in node.retry(120, lambda: needs(cluster)):
+        if nodes > others:
+            raise node.Failure(f"the other nodes cannot hold the data: {reason}")
+
+    cluster.configure_broker(own, {CORDON: "*"})
+    evacuate(cluster, own)
+
+    if left := [p.key for p in cluster.partitions_with_moves() if own in p.replicas]:
+        raise node.Failure(f"partition {left[0]} cannot move while it has no leader; start the nodes that are down")
+
+
+def evacuate(cluster: Cluster, id: int) -> None:
+    moving.rearrange(cluster, lambda racks, partitions: layout.evacuate(id, racks, partitions))
+
+
+def member_at(cluster: Cluster, address: str) -> Member | None:
+    cluster.await_controller()
+    return next((m for m in cluster.members() if m.address == address), None)
+
+
+def demote(address: str) -> None:
+    cluster = Cluster()
+
+    if member := node.retry(120, lambda: member_at(cluster, address)):
+        node.retry(120, lambda: remove_voter(cluster, member.id))
+
+
+def remove_voter(cluster: Cluster, id: int) -> None:
+    if directory := cluster.voters().get(id):
+        voter = [f"--controller-id={id}", f"--controller-directory-id={directory}"]
+        node.run("kafka-metadata-quorum.sh", *server.connection(), "remove-controller", *voter)
+
+
+def forget(address: str) -> None:
+    cluster = Cluster()
+
+    def is_down() -> bool:
+        member = member_at(cluster, address)
+        return member is None or not member.is_up
+
+    node.await_true(120, is_down, f"the broker on {address} is not down yet")
+    if member := member_at(cluster, address):
+        remove(cluster, member)
+
+    server.follow_size(cluster)
+
+
+def remove(cluster: Cluster, member: Member) -> None:
+    """Has the others copy whatever the broker has not given them. A broker that stays registered would block upgrades."""
+    remove_voter(cluster, member.id)
+    evacuate(cluster, member.id)
+
+    # A worker has no controller, and Kafka 4.3 cannot do this.
+    with suppress(node.Failure):
+        node.run("kafka-cluster.sh", "unregister-controller", *server.connection(), f"--id={member.id}")
+
+    node.run("kafka-cluster.sh", "unregister", *server.connection(), f"--id={member.id}")
+    cluster.await_controller()
+
+
+def lost_members(cluster: Cluster) -> list[Member]:
+    known = node.this().known
+    return [m for m in cluster.members() if not m.is_up and m.address not in known]
+
+
+def remove_lost() -> None:
+    cluster = Cluster()
+
+    if len(cluster.racks()) != len(node.this().wanted):
+        raise node.Failure("a node is down or joins; wait until all nodes are Ready")
+
+    for member in lost_members(cluster):
+        remove(cluster, member)

@@ -1,0 +1,3 @@
+#!/bin/bash
+set -eo pipefail
+kafka-admin backup "$PLEIAD_MARK" | zstd -1

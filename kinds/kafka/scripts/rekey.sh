@@ -1,0 +1,4 @@
+#!/bin/sh
+case "$*" in
+  *peers:*) exec kafka-admin restart ;;
+esac
