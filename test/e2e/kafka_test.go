@@ -66,7 +66,8 @@ seq 900 | sed 's/.*/k&=&/' | kcat -P -t orders -K = -z zstd -H origin=test -X en
 printf 'kept=1\ngone=\n' | kcat -P -t single -K = -Z
 
 seq 5 | kcat -P -t orders -p 1 -X transactional.id=committed
-{ yes aborted | head -n 1000; sleep 8; } | timeout --signal INT 4 kcat -P -t orders -p 1 -X transactional.id=aborted || true
+{ yes aborted | head -n 1000; sleep 8; } | timeout --signal KILL 4 kcat -P -t orders -p 1 -X transactional.id=aborted || true
+seq 5 | kcat -P -t orders -p 1 -X transactional.id=aborted # a new producer aborts what its predecessor has left open
 seq 5 | kcat -P -t orders -p 1
 seq 5 | kcat -P -t orders -p 2 -X transactional.id=last
 kcat -C -t orders -p 1 -e -q -X isolation.level=read_uncommitted | grep -q aborted

@@ -94,6 +94,7 @@ def take_part() -> None:
     upkeep.reload()
 
     if NEWCOMER.exists():
+        moving.add_copies(only_internal=True)
         moving.rearrange(cluster, lambda racks, partitions: layout.take_share(own.id, racks, partitions))
         moving.elect_preferred(cluster)
         NEWCOMER.unlink()

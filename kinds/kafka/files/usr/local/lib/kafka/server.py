@@ -98,6 +98,10 @@ def properties(this: Node, id: int, directory: Path) -> str:
         "controller.quorum.bootstrap.servers": ",".join(f"{seed}:{node.CONTROLLER_PORT}" for seed in peers.SEEDS),
         "initial.broker.registration.timeout.ms": 3_600_000,  # it waits for a quorum, instead of starting over each minute
         "log.dirs": directory,
+        # Kafka's 50 partitions for each of these suit hundreds of brokers, and slow down the starts and resizes of a few.
+        "offsets.topic.num.partitions": 16,
+        "transaction.state.log.num.partitions": 16,
+        "share.coordinator.state.topic.num.partitions": 16,
         "log.retention.hours": this.retention_hours or -1,
         "log.cleaner.dedupe.buffer.size": heap_mb(this) // 16 << 20,
         "log.segment.delete.delay.ms": 10_000,  # a deletion soon frees a full disk
@@ -185,7 +189,7 @@ def follow_size(cluster: Cluster) -> None:
 
     if int(running) != layout.copies_for(nodes) and len(cluster.members()) == nodes:
         restart()
-        cluster.entry.close()
+        node.await_true(3600, (RUN / "caught-up").exists, "the broker has not caught up after its restart")
 
 
 def connection(config: str = "admin.properties") -> list[str]:
