@@ -1,6 +1,11 @@
 #!/bin/sh
 set -e
 
+configs=org.apache.kafka.tools.ConfigCommand
+if grep -q kafka/admin/ConfigCommand /opt/kafka/libs/kafka_2*.jar; then
+  configs=kafka.admin.ConfigCommand # before 4.4
+fi
+
 # Maven has no start scripts, so this writes the usual ones.
 while read -r name class; do
   printf '#!/bin/sh\nexec kafka-run-class.sh %s "$@"\n' "$class" >"/usr/local/bin/kafka-$name.sh"
@@ -8,7 +13,7 @@ while read -r name class; do
 done <<TOOLS
 acls org.apache.kafka.tools.AclCommand
 cluster org.apache.kafka.tools.ClusterTool
-configs kafka.admin.ConfigCommand
+configs $configs
 console-consumer org.apache.kafka.tools.consumer.ConsoleConsumer
 console-producer org.apache.kafka.tools.ConsoleProducer
 consumer-groups org.apache.kafka.tools.consumer.group.ConsumerGroupCommand

@@ -11,6 +11,7 @@ import accounts
 import batches
 import catalog
 import layout
+import leaving
 import node
 from catalog import Catalog, Log, Position, Topic
 from cluster import EARLIEST, Cluster, committed_on
@@ -82,12 +83,10 @@ class Reader:
 
 
 def write(mark: str) -> None:
-    """One server writes everything, and the parts of the other nodes are empty."""
-    this = node.this()
-    if this.address != min(this.servers):
+    cluster = Cluster()
+    if node.retry(60, lambda: writer(cluster)) != node.identity().id:
         return
 
-    cluster = Cluster()
     if accounts.CLOSED & accounts.rules(cluster.entry):
         raise node.Failure("a restore has not finished; wait for it, or restore a backup again")
 
@@ -97,6 +96,16 @@ def write(mark: str) -> None:
     with tarfile.open(fileobj=sys.stdout.buffer, mode="w|", bufsize=1 << 20) as archive:
         topics = save_topics(cluster, archive)
         add_files(archive, "", [(catalog.NAME, Catalog(topics, positions).encode())])
+
+
+def writer(cluster: Cluster) -> int:
+    """One broker writes everything, and the other parts are empty. Those fail if it is down, or the backup would have nothing."""
+    lost = leaving.lost_members(cluster)
+    first = min((m for m in cluster.members() if m not in lost), key=lambda m: m.id)
+    if not first.is_up:
+        raise node.Failure(f"the broker on {first.address} is down")
+
+    return first.id
 
 
 def positions_of(cluster: Cluster) -> list[Position]:

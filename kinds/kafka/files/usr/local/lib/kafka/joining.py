@@ -3,6 +3,7 @@
 import itertools
 import sys
 import uuid
+from functools import partial
 from pathlib import Path
 
 import layout
@@ -95,7 +96,7 @@ def take_part() -> None:
 
     if NEWCOMER.exists():
         moving.add_copies(only_internal=True)
-        moving.rearrange(cluster, lambda racks, partitions: layout.take_share(own.id, racks, partitions))
+        moving.rearrange(cluster, partial(layout.take_share, own.id))
         moving.elect_preferred(cluster)
         NEWCOMER.unlink()
 

@@ -1,13 +1,16 @@
 """How a broker leaves for good."""
 
 import math
+from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
 
 import layout
 import moving
 import node
 import server
 from cluster import Cluster, Member
+from layout import Move, Partition, Racks
 
 # With it, Kafka puts no new partitions on a broker.
 CORDON = "cordoned.log.dirs"
@@ -43,20 +46,19 @@ def shed() -> None:
     cluster = Cluster()
     own = node.identity().id
 
-    others = len(node.retry(120, cluster.racks).keys() - {own})
-    for nodes, reason in node.retry(120, lambda: needs(cluster)):
-        if nodes > others:
-            raise node.Failure(f"the other nodes cannot hold the data: {reason}")
+    def plan(racks: Racks, partitions: list[Partition]) -> Iterator[Move]:
+        """Checks before each batch. With a broker down, a topic could end up with fewer copies."""
+        for nodes, reason in needs(cluster):
+            if nodes > len(racks.keys() - {own}):
+                raise node.Failure(f"the other nodes cannot hold the data: {reason}")
 
-    cluster.configure_broker(own, {CORDON: "*"})
-    evacuate(cluster, own)
+        cluster.configure_broker(own, {CORDON: "*"})
+        return layout.evacuate(own, racks, partitions)
+
+    moving.rearrange(cluster, plan)
 
     if left := [p.key for p in cluster.partitions_with_moves() if own in p.replicas]:
         raise node.Failure(f"partition {left[0]} cannot move while it has no leader; start the nodes that are down")
-
-
-def evacuate(cluster: Cluster, id: int) -> None:
-    moving.rearrange(cluster, lambda racks, partitions: layout.evacuate(id, racks, partitions))
 
 
 def member_at(cluster: Cluster, address: str) -> Member | None:
@@ -94,7 +96,7 @@ def forget(address: str) -> None:
 def remove(cluster: Cluster, member: Member) -> None:
     """Has the others copy whatever the broker has not given them. A broker that stays registered would block upgrades."""
     remove_voter(cluster, member.id)
-    evacuate(cluster, member.id)
+    moving.rearrange(cluster, partial(layout.evacuate, member.id))
 
     # A worker has no controller, and Kafka 4.3 cannot do this.
     with suppress(node.Failure):

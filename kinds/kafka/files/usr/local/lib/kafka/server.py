@@ -65,6 +65,12 @@ def heap_mb(this: Node) -> int:
     return min(this.memory_mb // 3, 6144)
 
 
+def sizing(this: Node) -> list[str]:
+    """On the smallest nodes, Java's optimizing compiler would take more CPU time after a start than all the rest."""
+    options = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"] if this.memory_mb < 2048 else ["-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"]
+    return [f"-Xmx{heap_mb(this)}m", *options]
+
+
 def replication(copies: int) -> dict[str, int]:
     """A partition with a single copy takes writes regardless of these minimums."""
     return {
@@ -122,7 +128,6 @@ def publish_keystore(name: str, directory: Path) -> None:
 def configure() -> None:
     """Runs before each start."""
     this = node.this()
-    heap = heap_mb(this)
 
     for name in ("state", "answered", "caught-up"):
         (RUN / name).unlink(missing_ok=True)
@@ -137,7 +142,7 @@ def configure() -> None:
     node.publish("voter.properties", server + "security.protocol=SSL\n")
 
     names = [f"-Djdk.net.hosts.file={RUN}/hosts", "-Dsun.net.inetaddr.ttl=1", "-Dsun.net.inetaddr.negative.ttl=0"]
-    node.publish("jvm.options", "\n".join([*JAVA_OPTIONS, *names, f"-Xmx{heap}m", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"]))
+    node.publish("jvm.options", "\n".join([*JAVA_OPTIONS, *names, *sizing(this)]))
 
     staging.Stage(DATA).install()
 
