@@ -481,7 +481,16 @@ targets:
       - {name: postgresql, minutes: 18, check: kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: 'TestKinds\b'}}
       - {name: valkey, minutes: 12, check: kinds/valkey/, with: {KINDS: kinds/valkey, RUN: 'TestKinds\b'}}
       - {name: mongodb, minutes: 14, check: kinds/mongodb/, with: {KINDS: kinds/mongodb, RUN: 'TestKinds\b'}}
-      - {name: kafka, minutes: 20, computes: true, check: kinds/kafka/, with: {KINDS: kinds/kafka, RUN: 'TestKinds\b'}}
+      - name: kafka-nodes
+        minutes: 20
+        computes: true
+        paths: kinds/kafka/
+        with: {KINDS: kinds/kafka, RUN: 'TestKinds\b', SKIP: "TestKinds/kafka/^(upgrade|restore|replace)"}
+      - name: kafka-data
+        minutes: 15
+        computes: true
+        check: kinds/kafka/
+        with: {KINDS: kinds/kafka, RUN: 'TestKinds\b', SKIP: "TestKinds/kafka/^(grow|restart|labels|lose|shrink)"}
       - name: cassandra-nodes
         minutes: 20
         computes: true

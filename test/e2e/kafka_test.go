@@ -151,7 +151,7 @@ func connectToKafka(t *testing.T, d database) {
 
 	d.b.run(t, 5*time.Minute, "cluster", "login", "delete", d.name, "shop")
 	d.expect(t, "Authentication failed", writer+"-L")
-	d.expect(t, "Authorization failed", kafkaTools+"tool acls --add --allow-principal 'User:*' --cluster --operation All | sed s/autho/Autho/")
+	d.expect(t, "ClusterAuthorizationException", kafkaTools+"tool acls --add --allow-principal 'User:*' --cluster --operation All")
 }
 
 // readKafkaMetrics needs the consumer group of connectToKafka.
