@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/pleiad/pleiad/internal/control/controltest"
@@ -73,6 +74,31 @@ func TestBackupHasAPartFromEachNode(t *testing.T) {
 	first, second := w.file("a", id), filepath.Join(filepath.Dir(w.file("a", id)), "part-1")
 	w.check(os.Rename(second, first))
 	checkRefusal(t, w.s.Backups.ExportBackup(t.Context(), id, &strings.Builder{}), "is damaged")
+}
+
+func TestShardedVotersComeBackTogether(t *testing.T) {
+	w := newKindWorld(t)
+	setUndo(w.World, w.s, 7, 100)
+
+	var founders atomic.Int32
+	w.Nodes.Do = func(_ context.Context, _ bootstrap.Bootstrap, step plan.Step) error {
+		if step.ID == "init" {
+			founders.Add(1)
+		}
+		return nil
+	}
+
+	w.Done(w.upload("CACHE", "v1.0.0", cache, "sizeGb: 2", "sizeGb: 2, sharded: true",
+		"ready:", "votes: true, together: true, shed: give, found: start, join: start, ready:"))
+	cluster := w.create(model.ClusterCreateSpec{Name: "db", Type: "CACHE", RoleCounts: map[string]int{"server": 3}})
+	w.Done(w.s.Clusters.Delete(t.Context(), cluster, model.ClusterDeleteOptions{Volumes: true}))
+
+	founders.Store(0)
+	w.Done(w.s.Deleted.Restore(t.Context(), cluster, model.DeletedRestoreSpec{}))
+
+	if got := founders.Load(); got != 3 {
+		t.Errorf("got %d nodes that run found, want 3, because one has no quorum", got)
+	}
 }
 
 func TestBackupFailsWithoutOnePart(t *testing.T) {

@@ -7,6 +7,9 @@ type Sharded interface {
 	// IsSharded reports whether the nodes of one of a cluster's groups have such shares.
 	IsSharded(c *model.Cluster, group string) bool
 
+	// StartsTogether reports whether a group that comes back from its disks needs all its nodes at once, as voters with shares do.
+	StartsTogether(group string) bool
+
 	// Shards returns how many of a cluster's nodes have one.
 	Shards(c *model.Cluster) int
 
@@ -18,6 +21,12 @@ type Sharded interface {
 func IsSharded(k Kind, c *model.Cluster, group string) bool {
 	sharded, ok := k.(Sharded)
 	return ok && sharded.IsSharded(c, group)
+}
+
+// StartsTogether is Sharded.StartsTogether for any kind.
+func StartsTogether(k Kind, group string) bool {
+	sharded, ok := k.(Sharded)
+	return ok && sharded.StartsTogether(group)
 }
 
 // CheckShrink refuses a change that leaves too few nodes for sharded data. It asks for a view only if the cluster loses such a node.

@@ -115,6 +115,12 @@ func (k *Kind) IsSharded(c *model.Cluster, group string) bool {
 	return k.spec.firstRole(isSharded) != nil // the pool has been emptied or removed
 }
 
+// StartsTogether implements kind.Sharded.
+func (k *Kind) StartsTogether(group string) bool {
+	r := k.control()
+	return group == "" && isSharded(r) && r.Together
+}
+
 // CheckShards implements kind.Sharded. It uses the leader's last observation, so the script shed must check again.
 func (k *Kind) CheckShards(v kind.View, remaining int) error {
 	for line := range strings.Lines(newCluster(k, &v).Control.Look(observeFewest).Output) {

@@ -134,7 +134,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, w *reconcile.Writer, id stri
 	}
 	view, err := r.View(cl)
 	if err == nil {
-		err = datadisks.KeepFounders(r.Store, &view)
+		err = datadisks.KeepFounders(r.Store, k, &view)
 	}
 	if err == nil {
 		view.AddOnInputs, err = r.addOnInputs(cl, k)

@@ -9,7 +9,7 @@ import (
 )
 
 // KeepFounders hides from a kind the nodes that must wait until the founders of a restored cluster serve.
-func KeepFounders(r store.Reader, v *kind.View) error {
+func KeepFounders(r store.Reader, k kind.Kind, v *kind.View) error {
 	for _, id := range v.Cluster.Founders {
 		d, err := store.Lookup(r, store.Disks, id, model.CodeDiskNotFound)
 		if err != nil {
@@ -18,6 +18,10 @@ func KeepFounders(r store.Reader, v *kind.View) error {
 		founder, err := store.Lookup(r, store.VMs, d.NodeID, model.CodeVMNotFound)
 		if err != nil {
 			return err
+		}
+
+		if kind.StartsTogether(k, founder.Pool) {
+			continue
 		}
 
 		group := v.Cluster.Group(founder.Pool)

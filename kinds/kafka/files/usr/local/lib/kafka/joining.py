@@ -1,7 +1,6 @@
 """How a node becomes a broker. Its id is on its data disk, so a successor with that disk is the same broker."""
 
 import itertools
-import sys
 import uuid
 from functools import partial
 from pathlib import Path
@@ -136,8 +135,11 @@ def finish_upgrade(cluster: Cluster) -> None:
     supported = next(f.max_version for f in versions.supported_features if f.name == "metadata.version")
     active = next(f.max_version_level for f in versions.finalized_features if f.name == "metadata.version")
 
-    if active < supported:
-        try:
-            node.run("kafka-features.sh", *server.connection(), "upgrade")
-        except node.Failure as error:
-            print(error, file=sys.stderr)
+    if active >= supported:
+        return
+
+    try:
+        node.run("kafka-features.sh", *server.connection(), "upgrade", f"--release-version={server.release()}")
+    except node.Failure as error:
+        if "only supports" not in str(error):
+            raise

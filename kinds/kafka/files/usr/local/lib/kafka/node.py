@@ -102,10 +102,10 @@ def peer_context(purpose: ssl.Purpose = ssl.Purpose.SERVER_AUTH) -> ssl.SSLConte
 
 
 def run(*command: str | Path, seconds: int = 300) -> str:
-    """Returns the output of a program, and fails with the start of its errors."""
+    """Returns the output of a program, and fails with the start of what it has printed."""
     result = subprocess.run(command, capture_output=True, text=True, timeout=seconds, check=False)
     if result.returncode != 0:
-        raise Failure(f"{command[0]} failed: {(result.stderr or result.stdout).strip()[:500]}")
+        raise Failure(f"{command[0]} failed: {(result.stdout + result.stderr).strip()[:500]}")
 
     return result.stdout.strip()
 

@@ -13,11 +13,12 @@ import staging
 from cluster import Cluster
 from node import CONFIG, DATA, RUN, Node
 
+LIBRARIES = Path("/opt/kafka/libs")
 SUPERUSER = "pleiad-node"
 
 JAVA_OPTIONS = [
     "-cp",
-    ":".join(str(jar) for jar in sorted(Path("/opt/kafka/libs").glob("*.jar"))),
+    ":".join(str(jar) for jar in sorted(LIBRARIES.glob("*.jar"))),
     "-XX:+ExitOnOutOfMemoryError",
     "-XX:+PerfDisableSharedMem",
     "--enable-native-access=ALL-UNNAMED",
@@ -54,6 +55,12 @@ SECURITY = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": f"User:{SUPERUSER}",
 }
+
+
+def release() -> str:
+    """Returns "4.4" for Kafka 4.4.1."""
+    version = next(LIBRARIES.glob("kafka-clients-*.jar")).stem.removeprefix("kafka-clients-")
+    return version.rpartition(".")[0]
 
 
 def as_properties(values: Mapping[str, object]) -> str:
