@@ -111,14 +111,17 @@ func copyKafka(t *testing.T, d database) {
 }
 
 func upgradeKafka(t *testing.T, d database) {
-	const finalized = kafkaTools + `tool features describe | grep -o 'FinalizedVersionLevel: 4\..'`
-	d.expect(t, "4.3", finalized)
+	expectFeatures := func(release string) { // the client has the earlier tools, which cannot name a later release
+		d.on(t, d.holder(t), `kafka-features.sh --bootstrap-server localhost:9094 --command-config /run/kafka/admin.properties describe |
+  grep -F 'FinalizedVersionLevel: `+release+"'")
+	}
+	expectFeatures("4.3")
 
 	d.image = filepath.Join(*kindImages, "kafka.tar")
 	image := d.upload(t)
 	underLoad(t, d, func() { d.b.run(t, 30*time.Minute, "cluster", "change-version", d.name, "-i", image) })
 
-	d.expect(t, "4.4", finalized)
+	expectFeatures("4.4")
 	expectKafkaMembers(t, d, "[1, 2, 3] [1, 2, 3]")
 }
 
