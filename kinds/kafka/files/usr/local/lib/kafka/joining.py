@@ -1,7 +1,9 @@
 """How a node becomes a broker. Its id is on its data disk, so a successor with that disk is the same broker."""
 
 import itertools
+import sys
 import uuid
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -42,9 +44,20 @@ def choose_first_id() -> None:
     taken = {a.id for a in answers.values()}
     id = next(id for id in itertools.count(1) if id not in taken)
 
-    if cluster and (lost := lost_server(answers)):
+    if cluster is None:
+        refuse_second_founding(this.workers)
+    elif lost := lost_server(answers):
         id = lost
+
     server.format_disk(id, cluster or spell(uuid.uuid4()), is_founder=cluster is None)
+
+
+def refuse_second_founding(workers: list[str]) -> None:
+    """Only the servers' disks say which topics exist. Without them, a new cluster would look sound, and be empty."""
+    for address in workers:
+        with suppress(OSError):
+            if peers.ask(address).cluster:
+                sys.exit("the workers have data, but no server has its disk; run 'pleiad cluster recover NAME --backup BACKUP'")
 
 
 def lost_server(answers: dict[str, peers.Answer]) -> int | None:
