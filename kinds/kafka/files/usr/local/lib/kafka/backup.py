@@ -88,7 +88,7 @@ def write(mark: str) -> None:
         return
 
     if accounts.CLOSED & accounts.rules(cluster.entry):
-        raise node.Failure("a restore has not finished; wait for it, or restore a backup again")
+        raise node.Failure("a restore has not finished; wait for it, or restore again with --skip-last-backup")
 
     node.retry(60, lambda: cluster.write_own(mark))
     positions = node.retry(120, lambda: positions_of(cluster))  # first, so that no group skips a record

@@ -88,7 +88,7 @@ def write_problems(cluster: Cluster, partitions: list[Partition]) -> Iterator[st
     rules = accounts.rules(cluster.entry)
 
     if accounts.CLOSED & rules:
-        yield "a restore has not finished; wait for it, or restore a backup again"
+        yield "a restore has not finished; wait for it, or restore again with --skip-last-backup"
     if accounts.FULL & rules:
         yield "a node's data disk is full; delete topics, or run 'pleiad cluster update NAME --data-disk-size GB'"
 
