@@ -15,13 +15,12 @@ import peers
 import server
 import upkeep
 from cluster import Cluster, spell
+from layout import FIRST_WORKER
 from node import DATA
 from wire import Broker
 
 # It exists until a new broker has its share of the partitions.
 NEWCOMER = Path("/data/newcomer")
-
-FIRST_WORKER = 1001
 
 
 def found() -> None:

@@ -5,6 +5,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+# Servers have the ids below this one.
+FIRST_WORKER = 1001
+
 OWN_TOPIC = "__pleiad"
 OFFSETS_TOPIC = "__consumer_offsets"
 INTERNAL_TOPICS = (OWN_TOPIC, OFFSETS_TOPIC, "__transaction_state", "__share_group_state")

@@ -2,7 +2,6 @@
 
 import math
 from collections.abc import Iterator
-from contextlib import suppress
 from functools import partial
 
 import layout
@@ -10,7 +9,7 @@ import moving
 import node
 import server
 from cluster import Cluster, Member
-from layout import Move, Partition, Racks
+from layout import FIRST_WORKER, Move, Partition, Racks
 
 # With it, Kafka puts no new partitions on a broker.
 CORDON = "cordoned.log.dirs"
@@ -98,12 +97,20 @@ def remove(cluster: Cluster, member: Member) -> None:
     remove_voter(cluster, member.id)
     moving.rearrange(cluster, partial(layout.evacuate, member.id))
 
-    # A worker has no controller, and Kafka 4.3 cannot do this.
-    with suppress(node.Failure):
-        node.run("kafka-cluster.sh", "unregister-controller", *server.connection(), f"--id={member.id}")
+    if member.id < FIRST_WORKER and server.release() != "4.3":
+        unregister_controller(member.id)
 
     node.run("kafka-cluster.sh", "unregister", *server.connection(), f"--id={member.id}")
     cluster.await_controller()
+
+
+def unregister_controller(id: int) -> None:
+    """An earlier attempt may have done it. Kafka cannot do it before the features of 4.4 are on."""
+    try:
+        node.run("kafka-cluster.sh", "unregister-controller", *server.connection(), f"--id={id}")
+    except node.Failure as error:
+        if not any(reason in str(error) for reason in ("not currently registered", "does not support")):
+            raise
 
 
 def lost_members(cluster: Cluster) -> list[Member]:
