@@ -86,6 +86,7 @@ targets:
     parts:
       - {name: losses, minutes: 18, with: {RUN: TestCassandra/losses}}
       - {name: sizes, minutes: 18, with: {RUN: TestCassandra/sizes}}
+      - {name: disasters, minutes: 18, with: {RUN: TestCassandra/disasters}}
       - {name: upgrade, minutes: 12, with: {RUN: TestCassandra/upgrade}}
       - {name: reports, minutes: 15, with: {RUN: TestCassandra/reports}}
       - {name: operation, minutes: 15, with: {RUN: TestCassandra/operation}}
@@ -98,6 +99,7 @@ targets:
     parts:
       - {name: losses, minutes: 12, with: {RUN: TestKafka/losses}}
       - {name: copy, minutes: 10, with: {RUN: TestKafka/copy}}
+      - {name: disasters, minutes: 12, with: {RUN: TestKafka/disasters}}
       - {name: upgrade, minutes: 10, with: {RUN: TestKafka/upgrade}}
       - {name: reports, minutes: 15, with: {RUN: TestKafka/reports}}
       - {name: operation, minutes: 10, with: {RUN: TestKafka/operation}}
@@ -196,6 +198,7 @@ targets:
       - {name: databases, minutes: 12, paths: "kinds/{postgresql,valkey}/", with: {KINDS: kinds/postgresql kinds/valkey}}
       - {name: mongodb, minutes: 8, paths: kinds/mongodb/, with: {KINDS: kinds/mongodb}}
       - {name: kafka, minutes: 12, paths: kinds/kafka/, with: {KINDS: kinds/kafka}}
+      - {name: cassandra, minutes: 20, paths: kinds/cassandra/, with: {KINDS: kinds/cassandra}}
       - {name: schedulers, minutes: 12, paths: "kinds/{nomad,swarm}/", with: {KINDS: kinds/nomad kinds/swarm}}
       - {name: examples, minutes: 15, paths: "examples/*/", with: {KINDS: examples/rabbitmq examples/zookeeper}}
 
@@ -510,6 +513,10 @@ targets:
         minutes: 18
         paths: internal/cli/clustercmd/ test/e2e/firstpages_
         with: {KINDS: kinds/postgresql kinds/valkey kinds/swarm kinds/nomad kinds/spark, RUN: TestFirstPages}
+      - name: more-first-pages
+        minutes: 12
+        paths: internal/cli/clustercmd/ test/e2e/firstpages_
+        with: {KINDS: kinds/cassandra kinds/kafka, RUN: TestFirstPages}
       - name: certificates
         minutes: 12
         paths: kinds/{postgresql,valkey,swarm}/

@@ -70,9 +70,7 @@ func ageKind(t *testing.T, folder string) {
 		a.jobs["logins"] = a.replaceLogin
 	}
 
-	if own, err := os.ReadFile(filepath.Join(folder, "test", "expiring")); err == nil {
-		a.expiring = append(a.expiring, regexp.MustCompile(`(?m)^[^#\n].*`).FindAllString(string(own), -1)...)
-	}
+	a.expiring = append(a.expiring, listedIn(folder, "expiring")...)
 	if k.client.has("count.sh") {
 		a.countOwn = func() string { return must(k.client.try(t.Context(), "", "count.sh")) }
 	}

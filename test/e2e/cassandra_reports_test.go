@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -57,15 +56,7 @@ func backUpAfterLeftoverSnapshot(t *testing.T, d database) {
 // growAndForceRemoval also removes the new node without letting it send its data.
 func growAndForceRemoval(t *testing.T, d database) {
 	d.resize(t, "worker", 1)
-	d.b.run(t, 15*time.Minute, "cluster", "resize", d.name, "--role", "worker=0", "--force")
-	d.counts["worker"] = 0
-
-	disks := get[[]model.Disk](t, d.b, "disk", "list")
-	i := slices.IndexFunc(disks, func(d model.Disk) bool { return d.IsSetAside() })
-	if i < 0 {
-		t.Fatal("got no disk that is set aside, want that of the removed node")
-	}
-	d.b.run(t, 5*time.Minute, "disk", "delete", disks[i].ID)
+	forceOutWorker(t, d)
 }
 
 func fillCassandra(t *testing.T, d database) {

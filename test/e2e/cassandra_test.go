@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +21,7 @@ func TestCassandra(t *testing.T) {
 	goThroughParts(t, "cassandra", map[string]int{"server": 3, "worker": 0}, []kindPart{
 		{"losses", "cassandra", []mishap{{"power", cutPower}, {"disk", loseCassandraDisk}, {"undo", deleteAndBringBack}}},
 		{"sizes", "cassandra", []mishap{{"refusals", refuseCassandraChanges}, {"worker", addAndRemoveCassandraWorker}, {"copy", copyCassandra}}},
+		{"disasters", "cassandra", []mishap{{"racks", expectCassandraRacks}, {"lost member", strandCassandraWorker}, {"recovery", recoverFromBackup}}},
 		{"upgrade", "cassandra-earlier", []mishap{{"upgrade", upgradeCassandra}}},
 		{"reports", "cassandra", cassandraReports},
 		{"operation", "cassandra", []mishap{
@@ -40,6 +42,22 @@ func loseCassandraDisk(t *testing.T, d database) {
 	for _, node := range d.others(t, model.VM{}) {
 		d.awaitOn(t, node, `[ "$(nodetool status | grep -c '^[UD][NJL] ')" = 3 ]`)
 	}
+}
+
+func expectCassandraRacks(t *testing.T, d database) {
+	ring := d.on(t, d.holder(t), "nodetool status")
+
+	for _, node := range d.others(t, model.VM{}) {
+		want := fmt.Sprintf(`(?m)^UN +%s .* %s *$`, d.b.machine(t, node).address, d.zoneOf(t, node))
+		if !regexp.MustCompile(want).MatchString(ring) {
+			t.Errorf("got %s, want %s", ring, want)
+		}
+	}
+}
+
+func strandCassandraWorker(t *testing.T, d database) {
+	d.resize(t, "worker", 1)
+	underLoad(t, d, func() { strandWorker(t, d, "/usr/local/lib/cassandra/ring.sh", "$a remove_member() { :; }") })
 }
 
 func refuseCassandraChanges(t *testing.T, d database) {

@@ -201,9 +201,7 @@ func (b *box) awaitHealthy(t *testing.T, cluster string, nodes int, without ...s
 			excused := slices.Contains([]string{"RoutingMesh", model.ConditionBackedUp}, cond.Type) || cond.Reason == "DiskNearlyFull" || cond.Reason == "OlderNodes"
 			excused = excused || cond.Type == model.ConditionChangesSaved && cond.Reason == "Interrupted" // until the next backup
 			excused = excused || cond.Reason == "NotConverted"
-			// The conformance test writes to a keyspace or topic that must fit the two nodes with which it begins and ends.
-			excused = excused || cond.Type == "DataReplicated" && strings.Contains(cond.Message, "trial has a replication factor of 2")
-			excused = excused || cond.Type == "DataReplicated" && c.Name == "try-kafka" && strings.Contains(cond.Message, "topic trial, with fewer")
+			excused = excused || slices.ContainsFunc(b.excused, func(text string) bool { return strings.Contains(cond.Message, text) })
 			ok = ok && (cond.Status == "True" || excused)
 			state += "; " + cond.Type + "=" + cond.Status + " " + cond.Message
 		}

@@ -32,6 +32,8 @@ type box struct {
 	serverFlags []string
 	// config is the context file of a user. It is empty for the administrator.
 	config string
+	// excused has parts of the messages of conditions that awaitHealthy ignores.
+	excused []string
 }
 
 // env returns a variable that `make e2e` sets.

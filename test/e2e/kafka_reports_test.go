@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ var kafkaReports = []mishap{
 	{"a broker with partitions leaves", addAndRemoveBroker}, // #133, #6736 and #10296
 	{"restarts wait for the copies", restartLaggingKafka},   // #2941, #6052 and #12649
 	{"controllers leave", shrinkKafkaQuorum},                // #10359
+	{"the only controller has a new disk", loseOnlyKafkaServer},
 }
 
 // addAndRemoveBroker has a topic with single copies, whose records survive only if the broker hands its own over.
@@ -79,4 +81,23 @@ kcat -P -t trial -K = </tmp/records && echo done`)
 	d.resize(t, "server", 1)
 
 	d.expect(t, "1 1", "echo "+`$(kcat -L | grep -c '^  broker ') $(echo new | kcat -P -t fresh && kcat -G reader -o beginning -e -q fresh | wc -l)`)
+}
+
+// loseOnlyKafkaServer destroys the list of topics. The successor must not found an empty cluster, and its advice must work.
+func loseOnlyKafkaServer(t *testing.T, d database) {
+	lost := d.holder(t)
+	d.resize(t, "worker", 1)
+	d.b.run(t, 10*time.Minute, "cluster", "run", d.name, "add-copies")
+	backup := get[model.ClusterBackup](t, d.b, "cluster", "backup", "create", d.name)
+
+	d.on(t, lost, wipeKafka)
+	d.b.destroy(t, lost)
+
+	eventually(t, "the successor refuses to start", 8*time.Minute, func() (bool, string) {
+		out, _, _ := d.b.try(t, time.Minute, "cluster", "check", d.name)
+		return strings.Contains(out, "no server has its disk"), out
+	})
+
+	d.b.run(t, 15*time.Minute, "cluster", "recover", d.name, "--backup", backup.ID)
+	deleteOldDisks(t, d)
 }

@@ -14,11 +14,14 @@ import (
 // kafkaTools is shell code after which tool runs one of Kafka's own programs.
 const kafkaTools = ". /test/client.sh\n"
 
+const wipeKafka = "systemctl mask --runtime kafka; systemctl kill --signal KILL kafka; systemctl stop kafka; rm -rf /data/kafka"
+
 // TestKafka takes three servers through what only Kafka needs. The conformance test has the rest.
 func TestKafka(t *testing.T) {
 	goThroughParts(t, "kafka", map[string]int{"server": 3, "worker": 0}, []kindPart{
 		{"losses", "kafka", []mishap{{"power", cutPower}, {"disk", loseKafkaDisk}, {"undo", deleteAndBringBack}}},
 		{"copy", "kafka", []mishap{{"copy", copyKafka}}},
+		{"disasters", "kafka", []mishap{{"racks", spreadKafkaOverRacks}, {"lost member", strandKafkaWorker}, {"recovery", recoverFromBackup}}},
 		{"upgrade", "kafka-earlier", []mishap{{"upgrade", upgradeKafka}}},
 		{"reports", "kafka", kafkaReports},
 		{"operation", "kafka", []mishap{
@@ -46,7 +49,7 @@ func expectKafkaMembers(t *testing.T, d database, want string) {
 func loseKafkaDisk(t *testing.T, d database) {
 	underLoad(t, d, func() {
 		lost := d.holder(t)
-		d.on(t, lost, "systemctl mask --runtime kafka; systemctl kill --signal KILL kafka; systemctl stop kafka; rm -rf /data/kafka")
+		d.on(t, lost, wipeKafka)
 		d.b.destroy(t, lost)
 		d.b.awaitHealthy(t, d.name, 3, lost.ID)
 	})
@@ -55,6 +58,27 @@ func loseKafkaDisk(t *testing.T, d database) {
 	for _, node := range d.others(t, model.VM{}) {
 		d.on(t, node, fmt.Sprintf(`%s | grep -F -- "$(sed -n 's/^directory.id=//p' /data/kafka/meta.properties)"`, inKafkaAdmin("c.voters()")))
 	}
+}
+
+// spreadKafkaOverRacks adds a worker, whose share must leave each partition in both zones.
+func spreadKafkaOverRacks(t *testing.T, d database) {
+	const fewestRacks = `min(len({c.racks()[b] for b in p.replicas}) for p in c.partitions() if p.key.topic == "pairs")`
+
+	d.expect(t, "Created", kafkaTools+"tool topics --create --topic pairs --partitions 12 --replication-factor 2")
+	d.resize(t, "worker", 1)
+
+	for _, node := range d.others(t, model.VM{}) {
+		d.on(t, node, fmt.Sprintf("grep -x broker.rack=%s /run/kafka/server.properties", d.zoneOf(t, node)))
+	}
+	d.on(t, d.holder(t), inKafkaAdmin(fewestRacks)+" | grep -x 2")
+	d.expect(t, "1001", "kcat -L -t pairs | grep replicas:")
+
+	d.b.run(t, 10*time.Minute, "cluster", "run", d.name, "add-copies")
+}
+
+func strandKafkaWorker(t *testing.T, d database) {
+	underLoad(t, d, func() { strandWorker(t, d, "/usr/local/sbin/kafka-admin", `1a [ "$1" != forget ] || exit 0`) })
+	expectKafkaMembers(t, d, "[1, 2, 3] [1, 2, 3]")
 }
 
 // variedTopics has what a copy can trip over: offsets without records at the start, in the middle and at the end of a partition.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -119,7 +120,19 @@ type kindTrial struct {
 
 func newKindTrial(t *testing.T, b *box, folder string) *kindTrial {
 	t.Helper()
+
+	if excused := listedIn(folder, "excused"); excused != nil {
+		lenient := *b
+		lenient.excused = excused
+		b = &lenient
+	}
 	return newKindTrialOf(t, b, folder, filepath.Join(*kindImages, filepath.Base(folder)+".tar"))
+}
+
+// listedIn returns the lines of an optional file in a kind's folder test/, without its comments.
+func listedIn(folder, name string) []string {
+	text, _ := os.ReadFile(filepath.Join(folder, "test", name))
+	return regexp.MustCompile(`(?m)^[^#\n].*`).FindAllString(string(text), -1)
 }
 
 func newKindTrialOf(t *testing.T, b *box, folder, image string) *kindTrial {

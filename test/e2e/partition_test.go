@@ -34,8 +34,8 @@ func TestPartitions(t *testing.T) {
 			check(t, os.RemoveAll(filepath.Join(k.client.root, "test", "prove.sh"))) // it expects other nodes
 			t.Cleanup(func() { k.delete(t) })
 			k.run(t, []kindStage{
-				{"create", k.create}, {"two of five", k.partition},
-				{"shrink", func(t *testing.T) { k.resize(t, voters.Name, 3) }}, {"one of three", k.partition},
+				{"create", k.create}, {"five", k.partition},
+				{"shrink", func(t *testing.T) { k.resize(t, voters.Name, 3) }}, {"three", k.partition},
 			})
 		})
 	}
@@ -47,6 +47,9 @@ func (k *kindTrial) partition(t *testing.T) {
 	holder := k.holder(t)
 	others := database{k}.others(t, holder)
 	companions := len(others)/2 - 1
+	if k.isSharded(t) {
+		companions = 0 // two nodes can have two of a value's three copies
+	}
 	minority, majority := append([]model.VM{holder}, others[:companions]...), others[companions:]
 	database{k}.underWrites(t, func() {
 		heal := k.cut(t, minority, majority)
@@ -56,6 +59,13 @@ func (k *kindTrial) partition(t *testing.T) {
 		k.b.awaitHealthy(t, k.name, len(others)+1)
 	})
 	k.verify(t, "healed")
+}
+
+func (k *kindTrial) isSharded(t *testing.T) bool {
+	t.Helper()
+
+	id := get[model.Cluster](t, k.b, "cluster", "show", k.name).ID
+	return slices.ContainsFunc(get[[]model.Disk](t, k.b, "disk", "list"), func(d model.Disk) bool { return d.ClusterID == id && d.Data.Sharded })
 }
 
 // cut silently drops the packets between two groups of nodes, as a firewall does.
