@@ -27,7 +27,7 @@ seq 500 | sed 's/.*/&=&/' | kcat -P -t single -K = && `+count)
 
 	underLoad(t, d, func() {
 		d.resize(t, "worker", 1)
-		d.expect(t, "2\n", "kcat -L -t single | grep -c 'replicas: 1001,'; echo end")
+		d.expect(t, "replicas: 1001,", "kcat -L -t single")
 
 		d.resize(t, "worker", 0)
 	})

@@ -40,6 +40,12 @@ class Placement(unittest.TestCase):
         self.assertEqual(settle(partitions, lambda now: layout.take_share(4, racks, now)), 180)
         self.assertEqual(set(Counter((p.key.topic, broker) for p in partitions for broker in p.replicas).values()), {45})
 
+    def test_new_broker_takes_from_the_fullest(self):
+        partitions = [Partition(Key("uneven", n), [broker], [broker], broker) for n, broker in enumerate((2, 3, 1, 1, 2, 3, 1, 1))]
+
+        self.assertEqual(settle(partitions, lambda now: layout.take_share(4, dict.fromkeys((1, 2, 3, 4)), now)), 2)
+        self.assertEqual(Counter(p.replicas[0] for p in partitions), {1: 2, 2: 2, 3: 2, 4: 2})
+
     def test_copies_stay_in_three_racks(self):
         racks = {1: "a", 2: "b", 3: "c", 4: "a", 5: "b"}
         partitions = cluster(racks, 3)

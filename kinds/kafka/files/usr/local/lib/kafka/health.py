@@ -103,14 +103,14 @@ def write_problems(cluster: Cluster, partitions: list[Partition]) -> Iterator[st
 
 
 def copy_problems(cluster: Cluster, partitions: list[Partition]) -> Iterator[str]:
-    copies = layout.copies_for(len(node.this().wanted))
+    """Users see only the first, so causes come before their effects."""
+    for member in leaving.lost_members(cluster):
+        yield f"broker {member.id} is down and belongs to no node; if no node is being replaced, run the action remove-lost-members"
 
+    copies = layout.copies_for(len(node.this().wanted))
     if thin := sorted({p.key.topic for p in partitions if len(p.replicas) < copies}):
         others = f" and {len(thin) - 1} more" if thin[1:] else ""
         yield f"the loss of a node can cost records of topic {thin[0]}{others}, with fewer than {copies} copies; run the action add-copies"
 
     if stale := next((p for p in partitions if set(p.replicas) - set(p.in_sync) - set(p.adding)), None):
         yield f"a copy of partition {stale.key} is not up to date; {CHECK}"
-
-    for member in leaving.lost_members(cluster):
-        yield f"broker {member.id} is down and belongs to no node; if no node is being replaced, run the action remove-lost-members"

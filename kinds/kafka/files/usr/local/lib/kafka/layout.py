@@ -110,7 +110,10 @@ def take_share(new: int, racks: Racks, partitions: list[Partition]) -> Iterator[
     def spread(replicas: list[int]) -> int:
         return len({racks.get(broker) for broker in replicas})
 
-    for partition in partitions:
+    def crowding(partition: Partition) -> int:
+        return max(by_topic[partition.key.topic, broker] for broker in partition.replicas)
+
+    for partition in sorted(partitions, key=crowding, reverse=True):
         if not partition.can_move or new in partition.replicas:
             continue
         topic = partition.key.topic
