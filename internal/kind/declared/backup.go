@@ -81,11 +81,11 @@ func (c *cluster) backupSteps(n *node) []plan.Step {
 		Transfer: &plan.Transfer{BackupID: running.BackupID, Path: backupFile, Upload: true, TimeoutSeconds: backupTimeout}}}
 }
 
-// restoreSteps returns the leader's steps for the running restore. A new cluster is complete first.
+// restoreSteps returns the leader's steps for the running restore.
 func (p *planner) restoreSteps(n *node, in scope) []plan.Step {
 	running, r := p.View.Cluster.Restore, p.roleOf(n)
 	begun := n.ToldTo(stepUnpack) || n.ToldTo(stepLoad)
-	if running == nil || r.Restore == nil || running.Copy && !begun && !p.Wanted.Every(lifecycle.IsMember) {
+	if running == nil || r.Restore == nil || p.joinsBeforeLoad() && !begun && !p.Wanted.Every(lifecycle.IsMember) {
 		return nil
 	}
 	started := fmt.Sprint(running.StartedTime)

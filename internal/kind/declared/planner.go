@@ -132,7 +132,8 @@ func (p *planner) mayFound(n *node) bool {
 
 func (p *planner) mayJoin(n *node) bool {
 	r, g := p.roleOf(n), p.groupOf(n)
-	if !p.configured(g) || g == p.Control && p.awaitsData() || !hasTurnToJoin(p.cluster, n) {
+	hasNothingToCopy := g == p.Control && p.awaitsData() && !p.joinsBeforeLoad()
+	if !p.configured(g) || hasNothingToCopy || !hasTurnToJoin(p.cluster, n) {
 		return false
 	}
 	return !r.StopFirst || admitted(n) || !p.Predecessors(n).Any(func(o *node) bool { return o.Known })

@@ -36,6 +36,13 @@ func (c *cluster) reviveStep(n *node) plan.Step {
 // awaitsData reports whether a cluster that is being rebuilt is still empty.
 func (c *cluster) awaitsData() bool { return c.View.Cluster.Restore.Rebuilds() && c.restoring() }
 
+// joinsBeforeLoad reports whether all nodes join before the running restore loads its backup. Otherwise the new
+// nodes of a rebuilt cluster copy the data from the first one, which cannot hold all of it if it is sharded.
+func (c *cluster) joinsBeforeLoad() bool {
+	running := c.View.Cluster.Restore
+	return running != nil && running.Copy || running.Rebuilds() && c.kind.spec.firstRole(isSharded) != nil
+}
+
 // everUp reports whether the cluster has ever worked. While it is rebuilt, only the new nodes count.
 func (s software) everUp() bool {
 	c := s.view.Cluster

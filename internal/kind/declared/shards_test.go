@@ -188,6 +188,29 @@ func TestShardThatCannotShedStays(t *testing.T) {
 	}
 }
 
+func TestRebuildGathersTheShardsBeforeItLoadsThem(t *testing.T) {
+	w := newRingWorld(t)
+	retired, err := mustLoad(ring).PlanRebuild(w.View, &model.ClusterBackup{Version: "v1.0.0"}, kind.Origin{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	w.always = w.FinishDeletions
+	w.View.Cluster.State, w.View.Cluster.TaskID = model.ClusterResizing, "task-rebuild"
+	w.View.Cluster.Restore = &model.RunningRestore{BackupID: "backup", StartedTime: w.View.Now, Retired: retired}
+
+	var serving []int
+	w.Agents.Effect = func(_ *kind.Node, s plan.Step) bool {
+		if s.ID == stepUnpack || s.ID == stepLoad {
+			serving = append(serving, len(w.with("", func(n *kind.Node) bool { return did(n, stepServe) })))
+		}
+		return true
+	}
+
+	w.finish()
+	checkEqual(t, nil, serving, []int{5, 5})
+}
+
 func TestShrinkNeedsRoomForTheShards(t *testing.T) {
 	w := newRingWorld(t)
 	w.fewest = "1 there is data; keep it\n4 table big has 4 copies; lower that"
