@@ -7,6 +7,7 @@ units='kafka kafka-watch kafka-tend kafka-peers'
 if [ "$1" = stop ]; then
   systemctl kill --signal KILL by-hand # the last controller would wait for the others
   systemctl stop by-hand 2>/dev/null || true
+  rm -rf $home # the disk has no room for the records of all rounds
   echo "$units" | xargs systemctl start
   exit
 fi
