@@ -48,7 +48,7 @@ func expectCassandraRacks(t *testing.T, d database) {
 	ring := d.on(t, d.holder(t), "nodetool status")
 
 	for _, node := range d.others(t, model.VM{}) {
-		want := fmt.Sprintf(`(?m)^UN +%s .* %s *$`, d.b.machine(t, node).address, d.zoneOf(t, node))
+		want := fmt.Sprintf(`(?m)^UN +%s .* %s *$`, d.b.machine(t, node).address, zoneOf(t, d, node))
 		if !regexp.MustCompile(want).MatchString(ring) {
 			t.Errorf("got %s, want %s", ring, want)
 		}

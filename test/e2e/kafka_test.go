@@ -68,7 +68,7 @@ func spreadKafkaOverRacks(t *testing.T, d database) {
 	d.resize(t, "worker", 1)
 
 	for _, node := range d.others(t, model.VM{}) {
-		d.on(t, node, fmt.Sprintf("grep -x broker.rack=%s /run/kafka/server.properties", d.zoneOf(t, node)))
+		d.on(t, node, fmt.Sprintf("grep -x broker.rack=%s /run/kafka/server.properties", zoneOf(t, d, node)))
 	}
 	d.on(t, d.holder(t), inKafkaAdmin(fewestRacks)+" | grep -x 2")
 	d.expect(t, "1001", "kcat -L -t pairs | grep replicas:")

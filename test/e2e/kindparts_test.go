@@ -48,7 +48,7 @@ func giveEachHostAZone(t *testing.T, b *box) {
 	}
 }
 
-func (d database) zoneOf(t *testing.T, node model.VM) string {
+func zoneOf(t *testing.T, d database, node model.VM) string {
 	t.Helper()
 	return get[model.Host](t, d.b, "host", "show", node.HostID).AvailabilityZone
 }

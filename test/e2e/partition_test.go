@@ -47,7 +47,7 @@ func (k *kindTrial) partition(t *testing.T) {
 	holder := k.holder(t)
 	others := database{k}.others(t, holder)
 	companions := len(others)/2 - 1
-	if k.isSharded(t) {
+	if isSharded(t, k) {
 		companions = 0 // two nodes can have two of a value's three copies
 	}
 	minority, majority := append([]model.VM{holder}, others[:companions]...), others[companions:]
@@ -61,7 +61,7 @@ func (k *kindTrial) partition(t *testing.T) {
 	k.verify(t, "healed")
 }
 
-func (k *kindTrial) isSharded(t *testing.T) bool {
+func isSharded(t *testing.T, k *kindTrial) bool {
 	t.Helper()
 
 	id := get[model.Cluster](t, k.b, "cluster", "show", k.name).ID
