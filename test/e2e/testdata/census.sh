@@ -8,12 +8,8 @@ find / /data /run /tmp /dev/shm -xdev -path /usr -prune -o -path '*/log/journal'
 
 ps -e -o comm= | sed 's/ /_/g; s/$/ 1/' | sum processes
 cat /proc/[0-9]*/status 2>/dev/null | awk '$1 == "Name:" { name = $2 } $1 == "RssAnon:" { print name, $2 / 1024 }' | sum memory
-
-# A file on the data disk is counted above, and its first descriptor would only repeat that.
 for process in /proc/[0-9]*; do
-  open=$(find "$process/fd" -mindepth 1 -printf '%l\n' | awk '!/^\/data\// || / \(deleted\)$/ || seen[$0]++' | wc -l)
-  echo "$(tr ' ' _ <"$process/comm") $open"
+  echo "$(tr ' ' _ <"$process/comm") $(find "$process/fd" -mindepth 1 | wc -l)"
 done 2>/dev/null | sum descriptors
-
 echo "units $(systemctl list-units --all --no-legend | wc -l)"
 echo "mounts $(wc -l </proc/1/mounts)"
