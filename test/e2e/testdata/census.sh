@@ -8,8 +8,12 @@ find / /data /run /tmp /dev/shm -xdev -path /usr -prune -o -path '*/log/journal'
 
 ps -e -o comm= | sed 's/ /_/g; s/$/ 1/' | sum processes
 cat /proc/[0-9]*/status 2>/dev/null | awk '$1 == "Name:" { name = $2 } $1 == "RssAnon:" { print name, $2 / 1024 }' | sum memory
+
+# Open files on the data disk count by their folder, so that a kind can list them as expiring. Deleted ones never expire.
 for process in /proc/[0-9]*; do
-  echo "$(tr ' ' _ <"$process/comm") $(find "$process/fd" -mindepth 1 | wc -l)"
+  find "$process/fd" -mindepth 1 -printf '%l\n' | awk -F / -v name="$(tr ' ' _ <"$process/comm")" '
+    $2 == "data" && NF > 4 && !/ / { print name ":/data/" $3 "/" $4, 1; next }
+    { print name, 1 }'
 done 2>/dev/null | sum descriptors
 echo "units $(systemctl list-units --all --no-legend | wc -l)"
 echo "mounts $(wc -l </proc/1/mounts)"

@@ -14,6 +14,7 @@ server_options() {
   password=$(openssl rand -hex 16)
   echo "pleiad $password" >"$run/jmx.password"
   echo "user = pleiad:$password" >"$run/jolokia.curl"
+  printf 'pleiad:%s' "$password" | base64 >"$run/jolokia.basic"
   printf 'host=127.0.0.1\nuser=pleiad\npassword=%s\ndiscoveryEnabled=false\nexecutor=cached\n' "$password" >"$run/jolokia.properties"
 
   echo "-javaagent:/opt/cassandra/jamm.jar -javaagent:/opt/cassandra/jolokia.jar=config=$run/jolokia.properties"
