@@ -151,6 +151,8 @@ type ClientEnvironment struct {
 	// Contents by file name. In them and in the variables, ${PLEIAD_CLIENT_DIR} stands for their directory.
 	Files map[string]string `json:"files,omitempty"`
 	Login *ClientLogin      `json:"login,omitempty"`
+	// Files that are not text, such as a keytab, in base64.
+	BinaryFiles map[string]string `json:"binaryFiles,omitempty"`
 }
 
 // ClientVariable is an environment variable.

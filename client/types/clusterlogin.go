@@ -45,4 +45,6 @@ type IssuedLogin struct {
 	CA string `json:"ca"`
 	// Task that completes when the nodes accept the login.
 	TaskID string `json:"taskId"`
+	// Files and variables for the application, if a password is not enough for the cluster's type.
+	Environment *ClientEnvironment `json:"environment,omitempty"`
 }

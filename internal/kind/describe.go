@@ -25,6 +25,14 @@ type Connector interface {
 	Environment(v View, user model.ClusterUser, c model.ClusterCredential) (model.ClientEnvironment, error)
 }
 
+// LoginConnector is a Kind whose applications may need files, such as a keytab.
+type LoginConnector interface {
+	// HasLoginEnvironment reports whether they do.
+	HasLoginEnvironment() bool
+	// LoginEnvironment returns what an application needs to use a login.
+	LoginEnvironment(v View, login model.IssuedLogin) (model.ClientEnvironment, error)
+}
+
 // Library finds the kinds that node images carry.
 type Library interface {
 	// Of returns the kind in an image's Definition, or says what is wrong with that.

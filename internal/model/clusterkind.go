@@ -133,6 +133,8 @@ type ClientEnvironment struct {
 	Variables []ClientVariable  `json:"variables"`
 	Files     map[string]string `json:"files,omitempty" doc:"Contents by file name. In them and in the variables, ${PLEIAD_CLIENT_DIR} stands for their directory."`
 	Login     *ClientLogin      `json:"login,omitempty"`
+
+	BinaryFiles map[string]string `json:"binaryFiles,omitempty" doc:"Files that are not text, such as a keytab, in base64."`
 }
 
 // ClientVariable is an environment variable.

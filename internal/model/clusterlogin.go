@@ -35,6 +35,8 @@ type IssuedLogin struct {
 	Advice       string `json:"advice,omitempty" doc:"What to know about these URLs."`
 	CA           string `json:"ca" doc:"CA that verifies the cluster, PEM."`
 	TaskID       string `json:"taskId" doc:"Task that completes when the nodes accept the login."`
+
+	Environment *ClientEnvironment `json:"environment,omitempty" doc:"Files and variables for the application, if a password is not enough for the cluster's type."`
 }
 
 // PropertyReadEndpoint is the extended property with the URL for reads, if the cluster's type has one.

@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/cli/kit"
 	"github.com/pleiad/pleiad/internal/cli/nouns"
+	"github.com/pleiad/pleiad/internal/cli/workstation"
 )
 
 var LoginRoleColumns = []kit.Column[types.LoginRole]{
@@ -45,8 +47,15 @@ func clusterLogins(s *kit.Session) *cobra.Command {
 }
 
 func clusterLoginCreate(s *kit.Session) *cobra.Command {
-	var role string
+	var (
+		role  string
+		files envFlags
+	)
 	c := nouns.Clusters.ObjectCommand(s, "create", "Create a login for an application", func(ctx context.Context, api *client.Client, args []string) error {
+		shell, err := shellNamed(s, files.shell)
+		if err != nil {
+			return err
+		}
 		found, err := nouns.Clusters.Find(ctx, s, args[0])
 		if err != nil {
 			return err
@@ -59,6 +68,10 @@ func clusterLoginCreate(s *kit.Session) *cobra.Command {
 		if err := printLogin(s.Out, login, found.Name); err != nil {
 			return err
 		}
+		if err := installLogin(ctx, s, login, files, shell); err != nil {
+			return kit.WithAction(fmt.Errorf("write the files of login %s: %w", login.Name, err),
+				"delete the login, and create it again with another --dir")
+		}
 		task, err := api.Tasks.Get(ctx, login.TaskID)
 		if err != nil {
 			return err
@@ -67,10 +80,37 @@ func clusterLoginCreate(s *kit.Session) *cobra.Command {
 		return err
 	})
 	c.Use, c.Args = "create CLUSTER NAME", kit.Args(2, 2)
-	c.Long = "Create a user with a password, print its URL, and wait until all nodes accept it.\nIt is valid until you delete it."
+	c.Long = "Create a user with a password, print its URL, and wait until all nodes accept it.\nIt is valid until you delete it. If the cluster's type needs files, such as a keytab, this writes them too."
 	c.Example = "  pleiad cluster login create db shop\n  pleiad cluster login create db reports --role reader -o json"
 	c.Flags().StringVar(&role, "role", "", "one `ROLE` of the login roles in \"pleiad kind show\" (default: the first)")
+	files.addOutput(c)
 	return c
+}
+
+// installLogin writes the files of a login, if it has any. A program finds them in the answer, and so gets them only with --dir.
+func installLogin(ctx context.Context, s *kit.Session, login *types.IssuedLogin, flags envFlags, shell workstation.Shell) error {
+	if login.Environment == nil || s.Out.Format.Structured() && flags.dir == "" {
+		return nil
+	}
+
+	env := *login.Environment
+	env.Login = nil // only people exchange their credential for a token
+	if err := CheckEnvironment(env); err != nil {
+		return err
+	}
+
+	dir, err := flags.directory(s.Config.CredentialDir(), login.User)
+	if err != nil {
+		return err
+	}
+
+	variables, err := installEnvironment(ctx, env, nil, dir)
+	if err != nil || s.Out.Format != kit.FormatTable {
+		return err
+	}
+
+	s.Out.Say("\nGive the application the files in %s, and these variables:", dir)
+	return export(s.Out.W, shell, variables)
 }
 
 // printLogin gives people the URL first, and then its parts.

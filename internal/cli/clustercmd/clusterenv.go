@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -119,7 +120,7 @@ func installClient(
 		return installed, err
 	}
 
-	installed.shown = ShownEnv{Directory: dir, Files: slices.Sorted(maps.Keys(env.Files))}
+	installed.shown = ShownEnv{Directory: dir, Files: fileNames(env)}
 	if renews := k.Has(types.FeatureKubeconfig) && flags.emergency.reason == ""; !renews {
 		installed.shown.ExpiresTime = credential.ExpiresTime
 	}
@@ -205,7 +206,7 @@ func environmentOf(c *types.Cluster, credential *types.ClusterCredential) types.
 // CheckEnvironment keeps a type from reaching beyond its own client on the user's machine.
 func CheckEnvironment(env types.ClientEnvironment) error {
 	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(env.Files)) {
+	for _, name := range fileNames(env) {
 		errs = append(errs, workstation.CheckFileName(name))
 	}
 	for _, v := range env.Variables {
@@ -215,6 +216,13 @@ func CheckEnvironment(env types.ClientEnvironment) error {
 		errs = append(errs, workstation.CheckVariable(env.Login.Variable))
 	}
 	return errors.Join(errs...)
+}
+
+func fileNames(env types.ClientEnvironment) []string {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(env.Files)), maps.Keys(env.BinaryFiles))
+	slices.Sort(names)
+
+	return names
 }
 
 // installEnvironment logs in if necessary, writes the files into dir, and returns the variables.
@@ -237,7 +245,21 @@ func installEnvironment(ctx context.Context, env types.ClientEnvironment, creden
 			return nil, err
 		}
 	}
-	return variables, nil
+	return variables, writeBinaryFiles(env, dir)
+}
+
+func writeBinaryFiles(env types.ClientEnvironment, dir string) error {
+	for name, encoded := range env.BinaryFiles {
+		content, err := base64.StdEncoding.DecodeString(encoded)
+		if err != nil {
+			return fmt.Errorf("decode the file %s: %w", name, err)
+		}
+
+		if err := privatefile.Write(filepath.Join(dir, name), content); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // export prints the commands that put variables into a shell's environment, or nothing after an error.

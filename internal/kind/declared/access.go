@@ -2,8 +2,10 @@ package declared
 
 import (
 	"cmp"
+	"encoding/base64"
 	"maps"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/pleiad/pleiad/internal/kind"
 	"github.com/pleiad/pleiad/internal/model"
@@ -47,17 +49,11 @@ func (k *Kind) Environment(v kind.View, user model.ClusterUser, c model.ClusterC
 	var failure error
 	spec, in := k.spec.Access, userScope(k, v, user, &failure)
 	in.Token, in.Certificate, in.Key = c.Token, c.Certificate, c.Key
-	env := model.ClientEnvironment{Variables: []model.ClientVariable{}, Files: map[string]string{caFile: c.CA}}
+
+	env := spec.environment(c.CA, in.renderSecret)
 	if c.Certificate != "" {
-		env.Files[certificateFile], env.Files[keyFile] = c.Certificate, c.Key
-	}
-	for name, source := range spec.Files {
-		env.Files[name] = in.renderSecret(source)
-	}
-	for _, name := range slices.Sorted(maps.Keys(spec.Env)) {
-		if value := in.renderSecret(spec.Env[name]); value != "" {
-			env.Variables = append(env.Variables, model.ClientVariable{Name: name, Value: value})
-		}
+		env.Files[certificateFile] = cmp.Or(env.Files[certificateFile], c.Certificate)
+		env.Files[keyFile] = cmp.Or(env.Files[keyFile], c.Key)
 	}
 	if l := spec.Login; l != nil {
 		env.Login = &model.ClientLogin{URL: in.Cluster.URL + l.Path, Body: in.renderSecret(l.Body), Field: l.Field, Variable: l.Variable}
@@ -66,6 +62,47 @@ func (k *Kind) Environment(v kind.View, user model.ClusterUser, c model.ClusterC
 		return model.ClientEnvironment{}, brokenKind(k, failure)
 	}
 	return env, nil
+}
+
+// HasLoginEnvironment reports whether applications need more than a password.
+func (k *Kind) HasLoginEnvironment() bool { return k.spec.Access.LoginEnvironment }
+
+// LoginEnvironment returns the same variables and files for an application. Their templates get no secret of the cluster,
+// which would outlast the login.
+func (k *Kind) LoginEnvironment(v kind.View, login model.IssuedLogin) (model.ClientEnvironment, error) {
+	var failure error
+	in := userScope(k, v, model.ClusterUser{}, &failure)
+	in.Login = loginFacts{User: login.User, Role: login.Role, Password: login.Password}
+
+	env := k.spec.Access.environment(login.CA, in.render)
+	if failure != nil {
+		return model.ClientEnvironment{}, brokenKind(k, failure)
+	}
+	return env, nil
+}
+
+func (a accessSpec) environment(ca string, render func(source string) string) model.ClientEnvironment {
+	env := model.ClientEnvironment{Variables: []model.ClientVariable{}, Files: map[string]string{caFile: ca}}
+
+	for name, source := range a.Files {
+		content := render(source)
+		if utf8.ValidString(content) {
+			env.Files[name] = content
+			continue
+		}
+
+		if env.BinaryFiles == nil {
+			env.BinaryFiles = map[string]string{}
+		}
+		env.BinaryFiles[name] = base64.StdEncoding.EncodeToString([]byte(content))
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(a.Env)) {
+		if value := render(a.Env[name]); value != "" {
+			env.Variables = append(env.Variables, model.ClientVariable{Name: name, Value: value})
+		}
+	}
+	return env
 }
 
 func userScope(k *Kind, v kind.View, user model.ClusterUser, failure *error) scope {

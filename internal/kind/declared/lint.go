@@ -150,7 +150,7 @@ func (l *linter) symptom(r *role, name string) {
 
 var (
 	shellVariable = regexp.MustCompile(`\$\{?(PLEIAD_\w+)`)
-	userField     = regexp.MustCompile(`\{\{(?:[^}]*[ (])?\$?(\.User\.\w+|\.Token|\.Certificate|\.Key|\.Dir)\b`)
+	userField     = regexp.MustCompile(`\{\{(?:[^}]*[ (])?\$?(\.User\.\w+|\.Login\.\w+|\.Token|\.Certificate|\.Key|\.Dir)\b`)
 	subjectField  = regexp.MustCompile(`\{\{[^}]*(\.Subject)\b`)
 	aboutSubject  = regexp.MustCompile(`\.(drain|demote|forget|return|bequeath|inherit)(\.\w+)?$`)
 )

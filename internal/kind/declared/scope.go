@@ -24,6 +24,7 @@ type scope struct {
 	Roster                nodesFacts
 	Invitation            []string
 	User                  userFacts
+	Login                 loginFacts
 	Token, Dir            string
 	Certificate, Key      string
 

@@ -98,6 +98,8 @@ type accessSpec struct {
 	LoginAdvice string              `yaml:"loginAdvice" input:"text ..1024"`
 	Client      model.ClusterClient `yaml:"client"`
 	Example     string              `yaml:"example" input:"text ..1024"`
+
+	LoginEnvironment bool `yaml:"loginEnvironment"`
 }
 
 type loginSpec struct {

@@ -37,6 +37,7 @@ var functions = template.FuncMap{
 	},
 	"sha256": digest,
 	"uuid":   uuid,
+	"keytab": newKeytab,
 	"add":    func(a, b int) int { return a + b },
 	"div":    func(a, b int) int { return a / b }, // the template package reports a division by zero
 	"mul":    func(a, b int) int { return a * b },

@@ -107,6 +107,12 @@ func (c *cluster) checkAccess(user model.ClusterUser, access kind.Access) error 
 	} else {
 		credential.Certificate, credential.Key = string(SecretText("cert", access.Name)), string(SecretText("key", access.Name))
 	}
+	if logins, ok := c.Kind.(kind.LoginConnector); ok && logins.HasLoginEnvironment() {
+		login := model.IssuedLogin{ClusterLogin: model.ClusterLogin{User: "app_rehearsal"}, Password: "password"}
+		if _, err := logins.LoginEnvironment(v, login); err != nil {
+			return err
+		}
+	}
 	env, err := connector.Environment(v, user, credential)
 	if err != nil || c.CheckEnvironment == nil {
 		return err

@@ -10,6 +10,8 @@ export const loginTexts = {
   created: (name: string) => `Login ${name}`,
   once: "Save the password now. You cannot see it again.",
   downloadCA: "Download the CA",
+  files:
+    "The application also needs these files and variables. Put the files into one directory, and replace ${PLEIAD_CLIENT_DIR} with its path.",
   revoke: "Revoke",
   revokeTitle: (name: string) => `Revoke ${name}`,
   revokeHelp: "The application loses its connections, and cannot open new ones. Its data stays.",

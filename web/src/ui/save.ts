@@ -6,8 +6,8 @@ export function download(name: string, url: string) {
   link.click();
 }
 
-/** save lets the browser download a text as a file. */
-export function save(name: string, content: string, type: string) {
+/** save lets the browser download a text or bytes as a file. */
+export function save(name: string, content: BlobPart, type: string) {
   const url = URL.createObjectURL(new Blob([content], { type }));
   download(name, url);
   URL.revokeObjectURL(url);

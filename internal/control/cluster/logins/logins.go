@@ -41,12 +41,16 @@ func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.
 	if err := model.ValidateName("name", spec.Name); err != nil {
 		return nil, nil, err
 	}
+	addEnvironment, err := s.equipper(clusterID)
+	if err != nil {
+		return nil, nil, err
+	}
 	task := s.newTask(opCreate, clusterID, spec.Name)
 	issued := &model.IssuedLogin{Password: rand.Text(), TaskID: task.ID, ClusterLogin: model.ClusterLogin{
 		Name: spec.Name, User: newUser(spec.Name),
 		CreatedTime: s.Now(), Creator: tasks.UserOf(ctx),
 	}}
-	err := s.Update(ctx, func(tx *store.Tx) error {
+	err = s.Update(ctx, func(tx *store.Tx) error {
 		cl, err := store.Lookup(tx, store.Clusters, clusterID, model.CodeClusterNotFound)
 		if err != nil {
 			return err
@@ -77,6 +81,9 @@ func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.
 		issued.URL, issued.ReadURL = urlOf(issued, issued.Endpoint, described), urlOf(issued, issued.ReadEndpoint, described)
 		issued.Advice = described.LoginAdvice
 		issued.CA = string(kind.Keyring{States: cl.Keys, Stored: secrets.Secrets}.Bundle(caSecret))
+		if err := addEnvironment(issued); err != nil {
+			return err
+		}
 		cl.Logins = append(slices.Clip(cl.Logins), issued.ClusterLogin)
 		return tasks.PutWithCluster(tx, task, cl)
 	})
@@ -84,6 +91,35 @@ func (s *Service) CreateLogin(ctx context.Context, clusterID string, spec model.
 		return nil, nil, err
 	}
 	return issued, task, nil
+}
+
+// equipper returns a function that adds the files and variables of the cluster's type to a login. It does all its reading
+// now, so that the function can run in a transaction.
+func (s *Service) equipper(clusterID string) (func(*model.IssuedLogin) error, error) {
+	cl, err := store.Lookup(s.Store, store.Clusters, clusterID, model.CodeClusterNotFound)
+	if err != nil {
+		return nil, err
+	}
+
+	k, err := s.KindOf(cl)
+	if err != nil {
+		return nil, err
+	}
+
+	connector, ok := k.(kind.LoginConnector)
+	if !ok || !connector.HasLoginEnvironment() {
+		return func(*model.IssuedLogin) error { return nil }, nil
+	}
+	if cl.Endpoint == "" {
+		return nil, model.Errorf(model.CodeStateError, "cluster %s is not up yet", cl.Name).WithAction("%s", tasks.UntilReady(cl))
+	}
+
+	view, err := s.View(cl)
+	return func(login *model.IssuedLogin) error {
+		env, err := connector.LoginEnvironment(view, *login)
+		login.Environment = &env
+		return err
+	}, err
 }
 
 // newUser returns a name that needs no quotes. Its prefix avoids those that software reserves, such as "pg_".

@@ -114,6 +114,33 @@ function Issued({ cluster, login }: { cluster: Cluster; login: Schema["IssuedLog
       <Button icon={Download} onClick={download}>
         {text.downloadCA}
       </Button>
+      {login.environment && <Files environment={login.environment} />}
     </InfoDialog>
+  );
+}
+
+/** Files offers what an application needs if a password is not enough, such as a keytab. */
+function Files({ environment }: { environment: Schema["ClientEnvironment"] }) {
+  const { files = {}, binaryFiles = {}, variables } = environment;
+  const decode = (encoded: string) => Uint8Array.from(atob(encoded), (c) => c.charCodeAt(0));
+  const link = (name: string, content: BlobPart) => {
+    const download = () => {
+      save(name, content, "application/octet-stream");
+    };
+    return (
+      <Button key={name} icon={Download} onClick={download}>
+        {name}
+      </Button>
+    );
+  };
+  return (
+    <>
+      <p>{text.files}</p>
+      <div class="actions">
+        {Object.entries(binaryFiles).map(([name, encoded]) => link(name, decode(encoded)))}
+        {Object.entries(files).map(([name, content]) => link(name, content))}
+      </div>
+      <Facts facts={variables.map(({ name, value }) => [name, <Copyable text={value} />])} />
+    </>
   );
 }
