@@ -375,8 +375,8 @@ bench-backups: image ## compare the backup of a volume of VOLUME_GB (10) with re
 
 .PHONY: bench-kinds
 bench-kinds: RUN = TestKindRate
-bench-kinds: KINDS = kinds/cassandra kinds/kafka kinds/mongodb
-bench-kinds: ## compare the writes of each folder in KINDS (Cassandra, Kafka and MongoDB) with the same set-up by hand
+bench-kinds: KINDS = kinds/cassandra kinds/hadoop kinds/kafka kinds/mongodb
+bench-kinds: ## compare the writes of each folder in KINDS (Cassandra, Hadoop, Kafka and MongoDB) with the same set-up by hand
 	$(MAKE) --no-print-directory test-kinds KINDS='$(KINDS)' RUN='$(RUN)' E2E_FLAGS='-rate-rounds 3'
 
 .PHONY: bench-scale

@@ -55,7 +55,7 @@ func (k lateAddresses) check(v kind.View, late *model.VM) {
 }
 
 func TestKindsWaitForAssignedAddresses(t *testing.T) {
-	for _, name := range []string{"cassandra", "kafka", "mongodb", "nomad", "postgresql", "spark", "swarm", "valkey"} {
+	for _, name := range []string{"cassandra", "hadoop", "kafka", "mongodb", "nomad", "postgresql", "spark", "swarm", "valkey"} {
 		k, err := Load(Folder(name))
 		if err != nil {
 			t.Fatal(err)

@@ -167,8 +167,8 @@ test-providers: ## sign in at a real Samba domain controller, and at the Dex in 
 	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' ./internal/control/tenant/accounts
 
 # These need no add-ons, so they take the image that `make test` has built.
-test-cassandra test-databases test-essentials test-kafka test-kinds test-kinds-kvm test-mongodb: E2E_IMAGE = $(CORE_IMAGE)
-test-histories test-large-database test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
+test-cassandra test-databases test-essentials test-hadoop test-kafka test-kinds test-kinds-kvm test-mongodb: E2E_IMAGE = $(CORE_IMAGE)
+test-histories test-large-database test-machines test-recovery test-server-upgrade test-yarn: E2E_IMAGE = $(CORE_IMAGE)
 
 .PHONY: test-kinds
 test-kinds: core-image kind-images ## take a cluster of each folder in KINDS through its life
@@ -239,6 +239,22 @@ test-cassandra: core-image ## take real Cassandra clusters through losses, resiz
 	$(if $(findstring upgrade,$(or $(RUN),upgrade)),bin/pleiad image build cassandra --file dist/cassandra-earlier.tar --cache-dir $(CACHE) \
 	  --version v5.0.6 --source cassandra=kinds/cassandra/test/earlier.lock)
 	$(E2E) -run '$(or $(RUN),TestCassandra)' -databases
+
+.PHONY: test-hadoop
+test-hadoop: core-image ## take real Hadoop clusters through losses, resizes and an upgrade while a client writes
+	@hack/install run lxd test
+	$(call kind_images,kinds/hadoop)
+	$(if $(findstring upgrade,$(or $(RUN),upgrade)),bin/pleiad image build hadoop --file dist/hadoop-earlier.tar --cache-dir $(CACHE) \
+	  --version v3.4.3 --source hadoop=kinds/hadoop/test/earlier.lock)
+	$(E2E) -run '$(or $(RUN),TestHadoop)' -databases
+
+.PHONY: test-yarn
+test-yarn: core-image ## run MapReduce and Spark on a real Hadoop cluster, with Apache's binary release in HADOOP
+	@hack/install run lxd test
+	$(call kind_images,kinds/spark)
+	bin/pleiad image build hadoop --file dist/hadoop-yarn.tar --cache-dir $(CACHE) \
+	  --source distribution=$(or $(HADOOP),$(error set HADOOP to the path of hadoop-3.5.0.tar.gz))
+	$(E2E) -run TestYARN -databases
 
 .PHONY: test-kafka
 test-kafka: core-image ## take real Kafka clusters through losses, resizes and an upgrade while a client writes

@@ -60,6 +60,10 @@ targets:
         paths: +folder kinds/cassandra/
         with: {KINDS: kinds/cassandra, RUN: TestKindsAge/cassandra, ROUNDS: "60", VALIDITY: 10m}
       - {name: kafka, minutes: 20, paths: +folder kinds/kafka/, with: {KINDS: kinds/kafka, RUN: TestKindsAge/kafka}}
+      - name: hadoop
+        minutes: 15
+        paths: +folder kinds/hadoop/
+        with: {KINDS: kinds/hadoop, RUN: TestKindsAge/hadoop, ROUNDS: "60"}
       - {name: mongodb, minutes: 15, paths: +folder kinds/mongodb/, with: {KINDS: kinds/mongodb, RUN: TestKindsAge/mongodb}}
       - {name: kubernetes, minutes: 12, paths: +kubernetes, with: {KINDS: kinds/valkey, RUN: TestKindsAge/kubernetes}}
       - name: schedulers
@@ -90,6 +94,18 @@ targets:
       - {name: upgrade, minutes: 12, with: {RUN: TestCassandra/upgrade}}
       - {name: reports, minutes: 15, with: {RUN: TestCassandra/reports}}
       - {name: operation, minutes: 15, with: {RUN: TestCassandra/operation}}
+
+  - target: test-hadoop
+    shows: HDFS keeps each acknowledged write through the loss of a node or a disk, resizes, and an upgrade from 3.4; a copy is equal
+    protects: data
+    days: 14
+    paths: kinds/hadoop/ +folder +data test/e2e/{hadoop,kindparts}_
+    parts:
+      - {name: losses, minutes: 15, with: {RUN: TestHadoop/losses}}
+      - {name: copy, minutes: 10, with: {RUN: TestHadoop/copy}}
+      - {name: upgrade, minutes: 12, with: {RUN: TestHadoop/upgrade}}
+      - {name: reports, minutes: 18, with: {RUN: TestHadoop/reports}}
+      - {name: operation, minutes: 8, with: {RUN: TestHadoop/operation}}
 
   - target: test-kafka
     shows: Kafka keeps each acknowledged record through the loss of a node or a disk, resizes, and an upgrade from 4.3; a copy is equal
@@ -164,6 +180,7 @@ targets:
         paths: +folder kinds/{postgresql,valkey}/
         with: {KINDS: kinds/postgresql kinds/valkey, SKIP: "TestKeys/(kubernetes|masters|etcd)"}
       - {name: mongodb, minutes: 8, paths: +folder kinds/mongodb/, with: {KINDS: kinds/mongodb, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
+      - {name: hadoop, minutes: 12, paths: +folder kinds/hadoop/, with: {KINDS: kinds/hadoop, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
       - {name: kafka, minutes: 15, paths: +folder kinds/kafka/, with: {KINDS: kinds/kafka, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
       - {name: cassandra, minutes: 15, paths: +folder kinds/cassandra/, with: {KINDS: kinds/cassandra, SKIP: "TestKeys/(kubernetes|masters|etcd)"}}
       - name: others
@@ -484,6 +501,16 @@ targets:
       - {name: postgresql, minutes: 18, check: kinds/postgresql/, with: {KINDS: kinds/postgresql, RUN: 'TestKinds\b'}}
       - {name: valkey, minutes: 12, check: kinds/valkey/, with: {KINDS: kinds/valkey, RUN: 'TestKinds\b'}}
       - {name: mongodb, minutes: 14, check: kinds/mongodb/, with: {KINDS: kinds/mongodb, RUN: 'TestKinds\b'}}
+      - name: hadoop-nodes
+        minutes: 20
+        computes: true
+        paths: kinds/hadoop/
+        with: {KINDS: kinds/hadoop, RUN: 'TestKinds\b', SKIP: "TestKinds/hadoop/^(upgrade|restore|replace)"}
+      - name: hadoop-data
+        minutes: 20
+        computes: true
+        check: kinds/hadoop/
+        with: {KINDS: kinds/hadoop, RUN: 'TestKinds\b', SKIP: "TestKinds/hadoop/^(grow|restart|labels|lose|shrink|replace)"}
       - name: kafka-nodes
         minutes: 20
         computes: true
@@ -754,6 +781,14 @@ targets:
       - {name: apps, minutes: 15, with: {FOCUS: '\[sig-a([^p]|p[^i])'}}
       - {name: nodes, minutes: 15, with: {FOCUS: '\[sig-[b-r]'}}
       - {name: others, minutes: 15, with: {FOCUS: '\[sig-[^a-r]'}}
+
+  - target: test-yarn
+    shows: with the programs of an operator's release of Hadoop, MapReduce and Spark run on YARN, which keeps its state through a failover
+    protects: platforms
+    days: 90
+    minutes: 15
+    needs: HADOOP
+    paths: kinds/hadoop/ test/e2e/hadoop_
 
   - target: test-mesos
     shows: Mesos from an operator's package passes the conformance test of kinds

@@ -116,6 +116,8 @@ type kindTrial struct {
 	counts map[string]int
 	// shape has the numbers of nodes in a new cluster. If it is nil, each role has its smallest.
 	shape map[string]int
+	// listedRoles are those in the kind's test/roles.
+	listedRoles []string
 }
 
 func newKindTrial(t *testing.T, b *box, folder string) *kindTrial {
@@ -139,9 +141,15 @@ func newKindTrialOf(t *testing.T, b *box, folder, image string) *kindTrial {
 	t.Helper()
 	k := &kindTrial{b: b, kind: must(kinds.Load(os.DirFS(folder))).Describe(), flavor: "small", counts: map[string]int{}}
 	k.name = fmt.Sprintf("try-%s", strings.ToLower(strings.ReplaceAll(string(k.kind.Type), "_", "-")))
-	k.image = image
+	k.image, k.listedRoles = image, listedIn(folder, "roles")
 	if options, err := os.ReadFile(filepath.Join(folder, "test", "options")); err == nil {
 		k.options = strings.Fields(string(options))
+	}
+	if cost := listedIn(folder, "flavor"); cost != nil {
+		k.flavor = "for-" + k.name
+		if _, _, missing := b.try(t, time.Minute, "flavor", "show", k.flavor); missing != nil {
+			b.run(t, time.Minute, "flavor", "create", "-n", k.flavor, "-k", "vm", "-c", cost[0])
+		}
 	}
 	k.client = newKindClient(t, b, k.image, filepath.Join(folder, "test"))
 	return k
@@ -178,7 +186,12 @@ func smallest(r model.NodeRole) (first, next int) {
 
 // roles returns the roles whose nodes the test changes.
 func (k *kindTrial) roles() []model.NodeRole {
-	return slices.DeleteFunc(slices.Clone(k.kind.Roles), func(r model.NodeRole) bool { return r.Group == model.GroupExtra })
+	return slices.DeleteFunc(slices.Clone(k.kind.Roles), func(r model.NodeRole) bool {
+		if k.listedRoles != nil {
+			return !slices.Contains(k.listedRoles, r.Name)
+		}
+		return r.Group == model.GroupExtra
+	})
 }
 
 func (k *kindTrial) createCluster(t *testing.T, name string, flags ...string) {

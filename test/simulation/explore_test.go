@@ -21,6 +21,8 @@ func (in *installation) explore(seed uint64) result {
 		p = profiles[5]
 	case seed%16 == 3:
 		p, workers = profiles[6], 0
+	case seed%32 == 27:
+		p, voters = profiles[8], 3
 	case seed%16 == 11:
 		p = profiles[7]
 	}

@@ -41,6 +41,7 @@ var profiles = []profile{
 	{name: "cassandra", clusterType: "CASSANDRA", setting: "repairDays", values: []string{"5", "6", "9"}, sharded: true, leaderless: true},
 	{name: "mongodb", clusterType: "MONGODB", setting: "cacheMb", values: []string{"300", "400", "666"}, restarts: true},
 	{name: "kafka", clusterType: "KAFKA", setting: "retentionHours", values: []string{"24", "48", "666"}, restarts: true, sharded: true},
+	{name: "hadoop", clusterType: "HADOOP", setting: "fs.trash.interval", values: []string{"60", "120", "666"}, restarts: true, sharded: true},
 }
 
 func (p profile) isKubernetes() bool { return p.clusterType == string(model.Kubernetes) }

@@ -150,7 +150,7 @@ func (r *release) serverPackage(format, arch string, contents []file) (name stri
 	license := map[string]string{"deb": packageDir + "copyright", "rpm": "LICENSE"}[format] // Debian has the text itself
 	contents = append(contents, file{source: license, name: docDir + "copyright"})
 	info := r.packageInfo("pleiad", arch, "Self-service clusters on vSphere, KVM, LXD and Incus hosts\n"+
-		"Teams create clusters of Kubernetes, Swarm, Nomad, Mesos, PostgreSQL, Valkey,\nCassandra, MongoDB, Kafka, Spark, or a kind of their own, within quotas.\n"+
+		"Teams create clusters of Kubernetes, Swarm, Nomad, Mesos, PostgreSQL, Valkey,\nCassandra, MongoDB, Kafka, Hadoop, Spark, or a kind of their own, within quotas.\n"+
 		"This package contains the server with its web page, and the command line.")
 	info.Depends, info.Recommends = []string{"systemd"}, []string{"ca-certificates", "logrotate"}
 	if format == "deb" { // for "image build", which needs Debian

@@ -36,7 +36,7 @@ func (s software) Traits() lifecycle.Traits {
 		ControlRole: control.Name, Stateless: control.canStartOver(s.view.Cluster.ControlPlane.Count), EverUp: s.everUp(), Restorable: control.Backup != nil,
 		Endpoint: k.spec.Endpoint.url(s.view.Host()), Port: k.spec.Endpoint.Port, Removal: k.spec.operations().removal,
 		ControlNode: control.Name, Quorum: k.spec.Words.Cluster, Force: k.spec.Words.Force, Server: k.spec.Words.Server,
-		ListsWorkloads: control.Workloads != nil,
+		ListsWorkloads: control.Workloads != nil, FixedSize: len(control.Counts) == 1,
 	}
 	if r := k.roleIn(model.GroupService); r != nil {
 		t.ServiceRole = r.Name

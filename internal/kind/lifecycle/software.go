@@ -40,6 +40,8 @@ type Traits struct {
 	EverUp bool
 	// Restorable is set if the cluster can have backups.
 	Restorable bool
+	// FixedSize is set if the control plane allows only one number of nodes.
+	FixedSize bool
 	// ListsWorkloads is set if the kind calls CheckWorkloads.
 	ListsWorkloads bool
 	// Endpoint is the URL of the cluster's API, and Port its port.

@@ -24,6 +24,9 @@ func (c assessor) spreadConditions() []model.Condition {
 		cond.Message = fmt.Sprintf("host %s has a majority of the voters (%s), so its loss would stop the cluster", crowd[0].Node.VM.Host, listOf(crowd.Names()))
 		cond.Action = fmt.Sprintf("once three hosts have room, run 'pleiad cluster resize %s --role %s=%d', and then resize back to %d",
 			c.View.Cluster.Name, crowd[0].Spec.Role, other, len(g.Wanted))
+		if g == c.Control && c.FixedSize {
+			cond.Action = "its number of voters is fixed; once three hosts have room, move to a new cluster with 'pleiad cluster create --from-backup'"
+		}
 		return []model.Condition{cond}
 	}
 	if model.ConditionOf(c.View.Cluster.Conditions, cond.Type).Type == "" {

@@ -74,7 +74,7 @@ var Types = []Type{
 		Action:  "undo the change that the message names",
 	},
 	{
-		Name: "WritesPossible", Of: "[PostgreSQL cluster](../use/postgresql-admin.md#what-healthy-means), Cassandra, Kafka or MongoDB cluster",
+		Name: "WritesPossible", Of: "[PostgreSQL cluster](../use/postgresql-admin.md#what-healthy-means), Cassandra, Hadoop, Kafka or MongoDB cluster",
 		Meaning: "Commits wait for a standby or a quorum, or the transaction ids are running out. It appears when that first happens, like the next five.",
 	},
 	{
@@ -90,8 +90,9 @@ var Types = []Type{
 		Meaning: "The keys take 90% of `maxMemory` or more, and none can be evicted. At the limit, writes fail.",
 	},
 	{
-		Name: "DataReplicated", Of: "[Cassandra](../use/cassandra.md#lost-nodes-and-upgrades) or [Kafka](../use/kafka.md#lost-nodes-and-upgrades) cluster",
-		Meaning: "A keyspace or topic has too few copies, or a member that is down belongs to no node.",
+		Name: "DataReplicated", Of: "[Cassandra](../use/cassandra.md#lost-nodes-and-upgrades), [Hadoop](../use/hadoop.md#lost-nodes-and-upgrades) or " +
+			"[Kafka](../use/kafka.md#lost-nodes-and-upgrades) cluster",
+		Meaning: "A keyspace, block or topic has too few copies, or a member that is down belongs to no node.",
 	},
 	{
 		Name: "DataRepaired", Of: "Cassandra cluster",

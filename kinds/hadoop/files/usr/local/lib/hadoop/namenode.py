@@ -1,0 +1,86 @@
+"""What a NameNode knows about its cluster."""
+
+import json
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import cast
+
+import peers
+import slots
+from node import Failure
+
+from web import Web
+
+PORT = 9871
+
+# A DataNode reports every two seconds.
+SILENT_SECONDS = 15
+
+
+@dataclass(frozen=True)
+class DataNode:
+    """One that the NameNode has not given up on yet."""
+
+    address: str
+    rack: str
+    is_silent: bool
+    # "In Service", "Decommission In Progress" or "Decommissioned"
+    duty: str
+    capacity: int
+    used: int
+
+    @property
+    def takes_blocks(self) -> bool:
+        return self.duty == "In Service" and not self.is_silent
+
+
+class NameNode:
+    def __init__(self, address: str, seconds: float = 5) -> None:
+        self.web = Web(address, PORT, seconds=seconds)
+
+    @staticmethod
+    def of(slot: int, seconds: float = 5) -> "NameNode":
+        if address := peers.addresses().get(slot):
+            return NameNode(address, seconds)
+        raise Failure(f"{slots.name_of(slot)} has not answered yet")
+
+    @staticmethod
+    def each(seconds: float = 5) -> Iterator[tuple["NameNode", str]]:
+        """Yields those that answer, with their states."""
+        for slot in slots.NAMENODES:
+            with suppress(Failure):
+                found = NameNode.of(slot, seconds)
+                yield found, found.state()
+
+    @staticmethod
+    def active(seconds: float = 5) -> "NameNode":
+        for found, state in NameNode.each(seconds):
+            if state == "active":
+                return found
+        raise Failure("no NameNode is active")
+
+    def state(self) -> str:
+        return str(self.web.bean("service=NameNode,name=NameNodeStatus")["State"])
+
+    def info(self, attribute: str) -> str:
+        return str(self.web.bean("service=NameNode,name=NameNodeInfo", attribute)[attribute])
+
+    def in_safe_mode(self) -> bool:
+        return self.info("Safemode") != ""
+
+    def counts(self) -> dict[str, int]:
+        return cast(dict[str, int], self.web.bean("service=NameNode,name=FSNamesystem"))
+
+    def thin_blocks(self) -> int:
+        """Counts the blocks that need another copy, and have one to copy from."""
+        counts = self.counts()
+        return counts["LowRedundancyBlocks"] + counts["PendingReconstructionBlocks"] - counts["MissingBlocks"]
+
+    def datanodes(self) -> list[DataNode]:
+        return [
+            DataNode(
+                d["xferaddr"].split(":")[0], d["location"], d["lastContact"] > SILENT_SECONDS, d["adminState"], d["capacity"], d["used"]
+            )
+            for d in json.loads(self.info("LiveNodes")).values()
+        ]

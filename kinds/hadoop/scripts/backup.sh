@@ -1,0 +1,3 @@
+#!/bin/bash
+set -eo pipefail
+hadoop-admin backup "$PLEIAD_MARK" | zstd -1

@@ -1,0 +1,4 @@
+#!/bin/bash
+. scripts/state.sh
+recall namenode
+[ "$state" = active ]

@@ -1,0 +1,5 @@
+#!/bin/bash
+set -e
+. scripts/state.sh
+recall node
+[ "$state" = serving ] || [ "$state" = stalled ]

@@ -1,0 +1,3 @@
+#!/bin/sh
+. /test/client.sh
+run_java /test/Load.java "/$1"

@@ -1,0 +1,11 @@
+#!/bin/sh
+# Prints the kilobytes per second that Hadoop's own client writes.
+set -e
+
+if [ $# != 0 ]; then # the cluster's address is down, so the first node is the KDC too
+  sed "s/kdc = .*:/kdc = $1:/" "$KRB5_CONFIG" >/tmp/krb5.conf
+  HADOOP_OPTS=-Djava.security.krb5.conf=/tmp/krb5.conf
+fi
+
+# shellcheck disable=SC2086 # it has several words
+java $HADOOP_OPTS -cp "$(hadoop classpath)" /test/Rate.java "hdfs://${1:-hadoop}${1:+:8020}/rate"

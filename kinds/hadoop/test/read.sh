@@ -1,0 +1,3 @@
+#!/bin/sh
+. /test/client.sh
+web "/trial/$1" op=OPEN

@@ -1,0 +1,154 @@
+package e2e
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/pleiad/pleiad/internal/model"
+)
+
+// hadoopTools is shell code after which web sends requests to WebHDFS, and run_java runs a program with Hadoop's client.
+const hadoopTools = ". /test/client.sh\n"
+
+// TestHadoop takes three servers through what only Hadoop needs. The conformance test has the rest.
+func TestHadoop(t *testing.T) {
+	goThroughParts(t, "hadoop", map[string]int{"server": 3, "storage": 0}, []kindPart{
+		{"losses", "hadoop", []mishap{{"power", cutPower}, {"disk", loseNameNodeDisk}, {"undo", deleteAndBringBack}}},
+		{"operation", "hadoop", []mishap{
+			{"refusals", refuseHadoopChanges}, {"logins", connectToHadoop}, {"failover", failOverHadoop}, {"metrics", readHadoopMetrics},
+			{"full", fillHadoop},
+		}},
+		{"copy", "hadoop", []mishap{{"copy", copyHadoop}}},
+		{"upgrade", "hadoop-earlier", []mishap{{"upgrade", upgradeHadoop}}},
+		{"reports", "hadoop", hadoopReports},
+	})
+}
+
+// loseNameNodeDisk destroys the active NameNode together with its data. The successor must take over its place.
+func loseNameNodeDisk(t *testing.T, d database) {
+	underLoad(t, d, func() {
+		lost := d.holder(t)
+		d.on(t, lost, `units='hadoop-watch hadoop-namenode hadoop-zkfc hadoop-journalnode hadoop-zookeeper hadoop-datanode'
+systemctl kill --signal KILL $units; systemctl stop $units; chmod -x /usr/local/sbin/hadoop-admin; rm -rf /data/*`)
+
+		d.b.destroy(t, lost)
+		d.b.awaitHealthy(t, d.name, 3, lost.ID)
+	})
+
+	failOverHadoop(t, d)
+}
+
+func failOverHadoop(t *testing.T, d database) {
+	former := d.holder(t)
+
+	eventually(t, "the standby takes over", 2*time.Minute, func() (bool, string) { // Pleiad learns of a new standby in five seconds
+		_, problem, err := d.b.try(t, 5*time.Minute, "cluster", "run", d.name, "failover")
+		return err == nil, problem
+	})
+	d.awaitFailover(t, former)
+}
+
+func refuseHadoopChanges(t *testing.T, d database) {
+	d.b.refuse(t, "needs at least 2048", "cluster", "create", "-n", "cramped", "-k", "HADOOP", "-i", d.images[0], "-v", "small")
+	d.b.refuse(t, "3", "cluster", "resize", d.name, "--role", "server=1")
+
+	d.expect(t, "less than the required minimum", hadoopTools+"web /thin 'op=CREATE&replication=1' --upload-file /test/options")
+}
+
+// connectToHadoop also gives a login a delegation token, which must not outlast it.
+func connectToHadoop(t *testing.T, d database) {
+	as := func(name, role string) string {
+		dir := filepath.Join(d.client.root, name)
+		login := get[model.IssuedLogin](t, d.b, "cluster", "login", "create", d.name, name, "--role", role, "--dir", dir)
+
+		return fmt.Sprintf("export KRB5PRINCIPAL=%s@HADOOP HADOOP_CONF_DIR=/%[2]s KRB5KEYTAB=/%[2]s/keytab KRB5_CLIENT_KTNAME=/%[2]s/keytab\n",
+			login.User, name) + hadoopTools
+	}
+	const withToken = `curl -s --cacert /client/ca.pem "$WEBHDFS_URL/shop?op=LISTSTATUS&delegation=$(cat /token)"`
+
+	writer, reader := as("shop", "writer"), as("report", "reader")
+	d.expect(t, "done", writer+"hdfs dfs -put /test /shop && echo done")
+	d.expect(t, "data-disk-size", reader+"web /shop/options op=OPEN")
+	d.expect(t, "Permission denied", reader+"web /shop/options op=DELETE --request DELETE")
+	d.expect(t, "options", writer+"web / op=GETDELEGATIONTOKEN | jq --raw-output .Token.urlString >/token && "+withToken)
+
+	d.b.run(t, 5*time.Minute, "cluster", "login", "delete", d.name, "shop")
+	d.expect(t, "401", writer+"web / op=LISTSTATUS")
+	d.expect(t, "Permission denied", withToken)
+
+	d.expect(t, `"boolean":true`, hadoopTools+"web /shop/options op=DELETE --request DELETE") // another writer takes over
+	d.expect(t, "Superuser privilege is required", "hdfs dfsadmin -safemode enter")
+}
+
+func readHadoopMetrics(t *testing.T, d database) {
+	d.on(t, d.holder(t), `metrics=$(hadoop-admin metrics)
+for line in 'namenode_num_live_data_nodes 3' 'namenode_missing_blocks 0' 'journalnode_up 1' 'datanode_num_failed_volumes 0'; do
+  echo "$metrics" | grep -x "hadoop_$line" || { echo "got $metrics, want $line" && exit 1; }
+done`)
+}
+
+// fillHadoop leaves the DataNodes no room for a block. The NameNodes share the disks, and must keep working.
+func fillHadoop(t *testing.T, d database) {
+	d.onAll(t, "fallocate --length $(($(df --output=avail /data | tail -n 1) - 150000))K /data/other")
+	awaitCondition(t, d.b, d.name, 2*time.Minute, "WritesPossible", "False", "disks are full")
+
+	d.client.readAll(t)
+	d.expect(t, `"boolean":true`, hadoopTools+"web /shop 'op=DELETE&recursive=true' --request DELETE")
+	d.onAll(t, "rm /data/other")
+}
+
+// variedFiles has what a copy can trip over: odd names, several blocks, attributes, and a file that is still open.
+const variedFiles = `set -e
+mkdir -p '/tmp/varied/a b+c%20d/ü;=&#?' /tmp/varied/empty /tmp/varied/private
+seq 900000 >/tmp/varied/blocks
+seq 5 >'/tmp/varied/a b+c%20d/ü;=&#?/100%'
+: >/tmp/varied/nothing
+
+hdfs dfs -D dfs.blocksize=1m -D dfs.replication=2 -put /tmp/varied /
+web /varied/private 'op=SETACL&aclspec=user::rwx,user:guest:r-x,group::---,other::---' --request PUT
+web /varied/private op=REMOVEDEFAULTACL --request PUT
+web /varied/empty 'op=SETPERMISSION&permission=1750' --request PUT
+web /varied/blocks 'op=SETXATTR&xattr.name=user.origin&xattr.value=0x00ff&flag=CREATE' --request PUT
+echo done`
+
+// filesDigest prints all that users see.
+const filesDigest = `set -e
+rm -rf /tmp/got && hdfs dfs -get /varied /tmp/got && diff -r /tmp/varied /tmp/got
+hdfs dfs -getfacl -R /varied | sha256sum
+web /varied op=LISTSTATUS | jq --compact-output '.FileStatuses.FileStatus[] | del(.fileId, .accessTime)'
+web /varied/blocks 'op=GETXATTRS&encoding=hex'`
+
+func copyHadoop(t *testing.T, d database) {
+	d.expect(t, "done", hadoopTools+variedFiles)
+	want, err := d.try(t, hadoopTools+filesDigest)
+	if err != nil {
+		t.Fatal(want, err)
+	}
+
+	var backup model.ClusterBackup
+	underLoad(t, d, func() { backup = get[model.ClusterBackup](t, d.b, "cluster", "backup", "create", d.name) })
+	d.testRestore(t)
+
+	twin := d.name + "-copy"
+	d.createCluster(t, twin, "--from-backup", backup.ID)
+	d.client.connect(t, twin)
+	d.expect(t, want, hadoopTools+filesDigest)
+	d.client.readAll(t)
+
+	d.b.run(t, 10*time.Minute, "cluster", "delete", twin, "--delete-volumes")
+}
+
+func upgradeHadoop(t *testing.T, d database) {
+	const version = hadoopTools + `WEBHDFS_URL=${WEBHDFS_URL%/webhdfs/v1}
+web /jmx qry=Hadoop:service=NameNode,name=NameNodeInfo | jq --compact-output '.beans[0] | [.SoftwareVersion, .DistinctVersions[]]'`
+
+	d.expect(t, `["3.4.3",{"key":"3.4.3","value":3}]`, version)
+
+	d.image = filepath.Join(*kindImages, "hadoop.tar")
+	image := d.upload(t)
+	underLoad(t, d, func() { d.b.run(t, 30*time.Minute, "cluster", "change-version", d.name, "-i", image) })
+
+	d.expect(t, `["3.5.0",{"key":"3.5.0","value":3}]`, version)
+}
