@@ -8,7 +8,7 @@ import (
 
 func TestKafkaPlacesPartitions(t *testing.T) { runPython(t, "kafka", "placement.py") }
 
-func TestHadoopPlacesServers(t *testing.T) { runPython(t, "hadoop", "places.py") }
+func TestHadoopDecides(t *testing.T) { runPython(t, "hadoop", "decisions.py") }
 
 // runPython runs a script in a kind's folder test/, which can import the modules of its nodes.
 func runPython(t *testing.T, kind, script string) {

@@ -49,5 +49,7 @@ roles:
 
 access:
   loginRoles: [{name: producer, description: Sends messages.}, {name: consumer, description: Receives messages.}]
+  loginEnvironment: true
+  files: {keytab: '{{keytab "queue@MAIL" .Login.Password}}'}
   env: {QUEUE_URL: "{{.Cluster.URL}}"}
   example: queuectl list

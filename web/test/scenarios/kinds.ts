@@ -1,5 +1,6 @@
 // The cluster type in test/webserver/queue.yaml reaches the server, and the page, only through its image.
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import type { Locator } from "playwright-core";
 import type { Scenario } from "../scenario";
 import {
@@ -184,6 +185,9 @@ export default [
       await button(dialog, "Create").click();
       await see(dialog, /^[A-Z2-7]{26}$/);
       await checkAccessibility(page, "dialog");
+      const [keytab] = await Promise.all([page.waitForEvent("download"), button(dialog, "keytab").click()]);
+      const bytes = await readFile(await keytab.path());
+      assert.deepEqual([bytes[0], bytes[1], bytes.length], [5, 2, bytes.readUInt32BE(2) + 6]);
       await button(dialog, "Close").click();
       await see(page, "Consumer · app_shop_");
       await checkEveryLook(page, "the logins");

@@ -118,6 +118,7 @@ func (s *Service) equipper(clusterID string) (func(*model.IssuedLogin) error, er
 	return func(login *model.IssuedLogin) error {
 		env, err := connector.LoginEnvironment(view, *login)
 		login.Environment = &env
+		login.URL, login.ReadURL = "", "" // no client takes them
 		return err
 	}, err
 }

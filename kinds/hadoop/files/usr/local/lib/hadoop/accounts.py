@@ -11,14 +11,18 @@ from pathlib import Path
 import node
 from node import CONFIG
 
-FOLDER = Path("/var/lib/extrausers")
+PASSWD = Path("/var/lib/extrausers/passwd")
 CACHES = Path("/var/lib/nodemanager/local/usercache")
 
 GROUPS = {"writer": 19001, "reader": 19002}
 NUMBERS = range(20000, 60000)
 
-# How long Hadoop remembers a user's groups.
+# How long Hadoop remembers a user's groups. If it then finds none, it keeps them ten times as long.
 CACHE_SECONDS = 3
+
+# So a revoked login first gets a group without rights, for this long at least.
+NO_GROUP = 65534
+REVOKED_SECONDS = 20 * CACHE_SECONDS
 
 
 @dataclass(frozen=True)
@@ -50,20 +54,39 @@ def number(names: list[str], known: dict[str, int]) -> dict[str, int]:
     return numbers
 
 
+@dataclass(frozen=True)
+class Account:
+    id: int
+    group: int
+    # The time at which it was revoked, or 0.
+    revoked: int = 0
+
+
+def read() -> dict[str, Account]:
+    rows = [line.split(":") for line in PASSWD.read_text().splitlines()] if PASSWD.exists() else []
+    return {name: Account(int(id), int(group), int(revoked)) for name, _, id, group, revoked, *_ in rows}
+
+
+def decide(known: dict[str, Account], roles: dict[str, str], now: int) -> dict[str, Account]:
+    gone = {name: Account(a.id, NO_GROUP, a.revoked or now) for name, a in known.items() if name not in roles}
+    gone = {name: a for name, a in gone.items() if now < a.revoked + REVOKED_SECONDS}
+
+    numbers = number([*gone, *roles], {name: a.id for name, a in known.items()})
+    return gone | {name: Account(numbers[name], GROUPS[role]) for name, role in roles.items()}
+
+
 def update() -> None:
-    passwd = FOLDER / "passwd"
-    lines = passwd.read_text().splitlines() if passwd.exists() else []
-    known = {line.split(":")[0]: int(line.split(":")[2]) for line in lines if line.count(":") == 6}
+    known = read()
+    wanted = decide(known, {user.name: user.role for user in users()}, int(time.time()))
 
-    roles = {user.name: user.role for user in users()}
-    numbers = number(list(roles), known)
+    revoked = [name for name, a in wanted.items() if a.revoked and not known[name].revoked]
+    lines = [f"{name}:x:{a.id}:{a.group}:{a.revoked}:/nonexistent:/usr/sbin/nologin\n" for name, a in wanted.items()]
 
-    node.publish(FOLDER / "group", "".join(f"{role}s:x:{id}:\n" for role, id in GROUPS.items()))
-    node.publish(passwd, "".join(f"{name}:x:{id}:{GROUPS[roles[name]]}::/nonexistent:/usr/sbin/nologin\n" for name, id in numbers.items()))
+    node.publish(PASSWD.with_name("group"), "".join(f"{role}s:x:{id}:\n" for role, id in GROUPS.items()))
+    node.publish(PASSWD, "".join(lines))
 
-    revoked = known.keys() - numbers.keys()
     for name in revoked:
-        subprocess.run(["pkill", "--signal", "KILL", "--uid", str(known[name])], check=False)
+        subprocess.run(["pkill", "--signal", "KILL", "--uid", str(known[name].id)], check=False)
         shutil.rmtree(CACHES / name, ignore_errors=True)
 
     if revoked:

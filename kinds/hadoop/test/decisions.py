@@ -1,8 +1,9 @@
-"""Tests slots.py, which needs no cluster."""
+"""Tests the decisions that need no cluster."""
 
 import itertools
 import unittest
 
+import accounts
 import slots
 
 
@@ -29,6 +30,17 @@ class Slots(unittest.TestCase):
         self.assertEqual(slots.learn(known, "x", 2), {2: "x"})
         self.assertEqual(slots.learn(known, "x", None), {2: "y"})
         self.assertEqual(slots.hosts({2: "y"}), "127.0.2.1 server-1\ny server-2\n127.0.2.3 server-3\n")
+
+
+class Accounts(unittest.TestCase):
+    def test_a_revoked_login_keeps_a_group_without_rights_for_a_while(self):
+        both = accounts.decide({}, {"shop": "writer", "report": "reader"}, 1000)
+
+        revoked = accounts.decide(both, {"report": "reader"}, 2000)
+        self.assertEqual(revoked, both | {"shop": accounts.Account(both["shop"].id, accounts.NO_GROUP, 2000)})
+
+        self.assertEqual(accounts.decide(revoked, {"report": "reader"}, 2010), revoked)
+        self.assertEqual(accounts.decide(revoked, {"report": "reader"}, 3000), {"report": both["report"]})
 
 
 unittest.main()

@@ -1,1 +1,0 @@
-function r(t,e){let n=document.createElement("a");n.download=t,n.href=e,n.click()}function c(t,e,n){let o=URL.createObjectURL(new Blob([e],{type:n}));r(t,o),URL.revokeObjectURL(o)}export{r as a,c as b};

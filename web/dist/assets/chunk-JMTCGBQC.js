@@ -1,0 +1,1 @@
+function r(e,n){let t=document.createElement("a");t.download=e,t.href=n,t.click()}function c(e,n,t){let o=URL.createObjectURL(new Blob([n],{type:t}));r(e,o),URL.revokeObjectURL(o)}export{r as a,c as b};
