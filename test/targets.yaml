@@ -104,7 +104,8 @@ targets:
       - {name: losses, minutes: 15, with: {RUN: TestHadoop/losses}}
       - {name: copy, minutes: 10, with: {RUN: TestHadoop/copy}}
       - {name: upgrade, minutes: 12, with: {RUN: TestHadoop/upgrade}}
-      - {name: reports, minutes: 18, with: {RUN: TestHadoop/reports}}
+      - {name: resizes, minutes: 12, with: {RUN: TestHadoop/resizes}}
+      - {name: reports, minutes: 15, with: {RUN: TestHadoop/reports}}
       - {name: operation, minutes: 8, with: {RUN: TestHadoop/operation}}
 
   - target: test-kafka

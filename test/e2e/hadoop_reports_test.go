@@ -15,7 +15,6 @@ var hadoopReports = []mishap{
 	{"a NameNode starts while a server is unknown", startAmongStrangers}, // K#40
 	{"a NameNode gets another address", moveNameNode},                    // K#48
 	{"all nodes start again", cutAllPower},                               // H#153 and H#440
-	{"a node is removed by force", forceOutStorage},
 }
 
 const restartNameNode = "systemctl restart --no-block hadoop-namenode"
@@ -84,16 +83,4 @@ func cutAllPower(t *testing.T, d database) {
 		d.client.write(t, "outage")
 		d.b.awaitHealthy(t, d.name, 3)
 	})
-}
-
-// forceOutStorage has files with two copies, some of which are on the node that goes.
-func forceOutStorage(t *testing.T, d database) {
-	d.resize(t, "storage", 1)
-	d.expect(t, "done", "hdfs dfs -D dfs.replication=2 -put /test /pairs && echo done")
-
-	d.b.run(t, 15*time.Minute, "cluster", "resize", d.name, "--role", "storage=0", "--force")
-	d.counts["storage"] = 0
-	deleteOldDisks(t, d)
-
-	d.on(t, d.holder(t), "hdfs-admin fsck /pairs | grep -E 'Average block replication:\\s+2.0'")
 }

@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -20,6 +21,7 @@ func TestHadoop(t *testing.T) {
 			{"refusals", refuseHadoopChanges}, {"logins", connectToHadoop}, {"failover", failOverHadoop}, {"metrics", readHadoopMetrics},
 			{"full", fillHadoop},
 		}},
+		{"resizes", "hadoop", []mishap{{"grow and shrink", addAndRemoveStorage}, {"force", forceOutStorage}}},
 		{"copy", "hadoop", []mishap{{"copy", copyHadoop}}},
 		{"upgrade", "hadoop-earlier", []mishap{{"upgrade", upgradeHadoop}}},
 		{"reports", "hadoop", hadoopReports},
@@ -48,6 +50,34 @@ func failOverHadoop(t *testing.T, d database) {
 		return err == nil, problem
 	})
 	d.awaitFailover(t, former)
+}
+
+// addAndRemoveStorage checks that the blocks have all their copies at the moment at which the node's disk is gone.
+func addAndRemoveStorage(t *testing.T, d database) {
+	underLoad(t, d, func() {
+		d.resize(t, "storage", 1)
+		d.expect(t, "done", "hdfs dfs -put /test /spread && echo done")
+		d.on(t, d.holder(t), "hdfs-admin dfsadmin -report | grep 'Live datanodes (4)'")
+
+		d.resize(t, "storage", 0)
+		d.on(t, d.holder(t), `hdfs-admin fsck /spread | grep -E 'Average block replication:\s+3.0'`)
+	})
+
+	if slices.ContainsFunc(get[[]model.Disk](t, d.b, "disk", "list"), func(d model.Disk) bool { return d.IsSetAside() }) {
+		t.Error("got a disk that is set aside, want that of the removed node deleted")
+	}
+}
+
+// forceOutStorage has files with two copies, some of which are on the node that goes.
+func forceOutStorage(t *testing.T, d database) {
+	d.resize(t, "storage", 1)
+	d.expect(t, "done", "hdfs dfs -D dfs.replication=2 -put /test /pairs && echo done")
+
+	d.b.run(t, 15*time.Minute, "cluster", "resize", d.name, "--role", "storage=0", "--force")
+	d.counts["storage"] = 0
+	deleteOldDisks(t, d)
+
+	d.on(t, d.holder(t), "hdfs-admin fsck /pairs | grep -E 'Average block replication:\\s+2.0'")
 }
 
 func refuseHadoopChanges(t *testing.T, d database) {
