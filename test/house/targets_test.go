@@ -55,7 +55,7 @@ func TestBudgetsFitTheLimit(t *testing.T) {
 var goTestCommand = regexp.MustCompile(`go test .*`)
 
 func TestEveryPackageWithTestsIsInATarget(t *testing.T) {
-	makeArgs := []string{"--dry-run", "PART=test", "SCENARIOS=nodes", "MESOS=mesos.deb"}
+	makeArgs := []string{"--dry-run", "PART=test", "SCENARIOS=nodes", "MESOS=mesos.deb", "HADOOP=hadoop.tar.gz"}
 	for _, part := range parts(t, "test-all") {
 		// soak runs a few tests of many packages, which does not count for those.
 		if target, _, _ := strings.Cut(part, ":"); target != "soak" {

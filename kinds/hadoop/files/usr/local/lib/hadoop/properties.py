@@ -120,7 +120,7 @@ def namenode() -> Properties:
         "dfs.namenode.redundancy.interval.seconds": 1,
         "dfs.namenode.replication.work.multiplier.per.iteration": 20,
         "dfs.namenode.replication.max-streams-hard-limit": 100,
-        "dfs.namenode.reconstruction.pending.timeout-sec": 120,
+        "dfs.namenode.reconstruction.pending.timeout-sec": 60,
         "dfs.namenode.decommission.interval": 5,
     }
 

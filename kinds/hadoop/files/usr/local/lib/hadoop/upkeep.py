@@ -2,6 +2,7 @@
 
 import os
 import threading
+import time
 import traceback
 from collections.abc import Callable
 from functools import partial
@@ -36,6 +37,7 @@ def watch() -> None:
         every(1, election.watch_namenode)
         every(5, election.watch_zookeeper)
         every(3, keeper.update)
+        every(10, Prompter().update)
         every(60, backup.tidy)
 
     threading.excepthook = give_up
@@ -85,6 +87,35 @@ class Keeper:
 
         self.is_set_up = True
         return hdfs.names(LEAVING)
+
+
+class Prompter:
+    """Asks the DataNodes for their lists of blocks when the copying makes no progress.
+
+    A node that has dropped out of a write keeps an old part of the block, and refuses a new copy. The NameNode learns of that part
+    only from such a list, which comes every six hours.
+    """
+
+    FIRST_PAUSE = 20
+
+    def __init__(self) -> None:
+        self.own = NameNode(node.this().address)
+        self.thin, self.since, self.pause = 0, 0.0, self.FIRST_PAUSE
+
+    def update(self) -> None:
+        if node.slot() not in slots.NAMENODES or self.own.state() != "active":
+            return
+
+        thin = self.own.thin_blocks()
+        datanodes = [d for d in self.own.datanodes() if d.takes_blocks] if thin > 0 else []
+
+        if thin != self.thin or len(datanodes) < len(slots.SLOTS):
+            self.thin, self.since = thin, time.monotonic()
+            self.pause = self.pause if datanodes else self.FIRST_PAUSE
+        elif time.monotonic() > self.since + self.pause:
+            self.since, self.pause = time.monotonic(), self.pause * 4  # the cause may be another, and a list can be long
+            for datanode in datanodes:
+                node.run("hdfs-admin", "dfsadmin", "-triggerBlockReport", f"{datanode.address}:9867", seconds=90)
 
 
 def announce(name: str, leaving: str, refresh: Callable[[], None]) -> None:
