@@ -80,7 +80,7 @@ func TestTypesReference(t *testing.T) {
 
 	feature("[backups](../use/backups.md)", model.FeatureBackups)
 	feature("[point-in-time recovery](../use/point-in-time.md)", model.FeatureChangeLog)
-	feature("[restore tests](../use/backups.md#restore-tests)", model.FeatureRestoreTests)
+	feature("[restore tests](../use/restore-tests.md)", model.FeatureRestoreTests)
 	feature("[imports](../use/importing.md)", model.FeatureImports)
 	row("[data disks](../use/data-disks.md)", func(k model.ClusterKind) bool {
 		return slices.ContainsFunc(k.Roles, func(r model.NodeRole) bool { return r.DataDiskGB > 0 })
