@@ -121,12 +121,16 @@ done`)
 
 // fillHadoop leaves the DataNodes no room for a block. The NameNodes share the disks, and must keep working.
 func fillHadoop(t *testing.T, d database) {
-	d.onAll(t, "fallocate --length $(($(df --output=avail /data | tail -n 1) - 150000))K /data/other")
+	d.expect(t, "could only be written to", `mkdir /tmp/fill && cd /tmp/fill && truncate --size 120M $(seq 16)
+hdfs dfs -put /tmp/fill /`)
 	awaitCondition(t, d.b, d.name, 2*time.Minute, "WritesPossible", "False", "disks are full")
 
 	d.client.readAll(t)
-	d.expect(t, `"boolean":true`, hadoopTools+"web /shop 'op=DELETE&recursive=true' --request DELETE")
-	d.onAll(t, "rm /data/other")
+	d.expect(t, "true", hadoopTools+"web /folder op=MKDIRS --request PUT")
+
+	d.update(t, "--data-disk-size", "3")
+	d.client.write(t, "enlarged")
+	d.expect(t, "Deleted", "hdfs dfs -rm -r -skipTrash /fill")
 }
 
 // variedFiles has what a copy can trip over: odd names, several blocks, attributes, and a file that is still open.

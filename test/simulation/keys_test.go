@@ -21,6 +21,8 @@ type trust struct {
 // keys is what a node's files say, and what its programs have read when they last started.
 type keys struct {
 	written, loaded trust
+	// folder has the last ca.pem that the node has written. Roles with different folders follow different CAs.
+	folder string
 	// restartedFor is the hash of the last step that has restarted them.
 	restartedFor string
 }
@@ -37,7 +39,7 @@ func (n *node) noteKeys(s plan.Step) {
 	for _, f := range s.Files {
 		switch name := path.Base(f.Path); {
 		case name == "ca.pem", f.Path == "/etc/kubernetes/pki/ca.crt":
-			n.keys.written.accepted = nil
+			n.keys.written.accepted, n.keys.folder = nil, path.Dir(f.Path)
 			for _, ca := range certificatesIn(f.Content) {
 				n.keys.written.accepted = append(n.keys.written.accepted, ca.Subject.CommonName)
 			}
@@ -80,6 +82,9 @@ func checkKeys(w *world) {
 	members := slices.DeleteFunc(w.existing(), func(n *node) bool { return !n.wanted || !n.installed || n.keys.loaded.issuer == "" })
 	for _, a := range members {
 		for _, b := range members {
+			if a.keys.folder != b.keys.folder {
+				continue
+			}
 			for _, issuer := range []string{a.keys.written.issuer, a.keys.loaded.issuer} {
 				if !slices.Contains(b.keys.written.accepted, issuer) || !slices.Contains(b.keys.loaded.accepted, issuer) {
 					fail(ruleKeys, "%s has a certificate of %s, and %s has %v", a.name(), issuer, b.name(), b.keys)

@@ -12,7 +12,7 @@ import (
 
 // withKeytab returns a kind whose logins get a file from a template.
 func withKeytab(template string) *Kind {
-	access := fmt.Sprintf("access: {loginEnvironment: true, files: {keytab: '%s'}, env: {", template)
+	access := fmt.Sprintf("access: {loginEnvironment: true, files: {keytab: '{{if .Login.User}}%s{{end}}'}, env: {", template)
 	return mustLoad(edited(small, "kind.yaml", "access: {env: {", access))
 }
 
@@ -39,7 +39,7 @@ func TestLoginFilesThatFail(t *testing.T) {
 	} {
 		k := withKeytab(template)
 
-		_, err := k.LoginEnvironment(newGrid(t, k, &model.Cluster{}).View, model.IssuedLogin{})
+		_, err := k.LoginEnvironment(newGrid(t, k, &model.Cluster{}).View, model.IssuedLogin{ClusterLogin: model.ClusterLogin{User: "app"}})
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want an error with %q", template, err, want)
 		}

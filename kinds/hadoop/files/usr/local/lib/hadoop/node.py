@@ -35,6 +35,7 @@ class Node:
     role: str
     endpoint: str
     memory_mb: int
+    disk_mb: int
     # The nodes that the cluster should have. Servers come with their zones.
     servers: dict[str, str]
     compute: list[str]

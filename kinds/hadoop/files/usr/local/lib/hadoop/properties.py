@@ -1,6 +1,7 @@
-"""Decides the settings of the daemons. They come on top of the clients' files in /etc/hadoop/conf."""
+"""Has the settings of the daemons. They come on top of the clients' files in /etc/hadoop/conf."""
 
 import os
+import shutil
 
 import slots
 from accounts import CACHE_SECONDS
@@ -132,12 +133,16 @@ def datanode(this: Node) -> Properties:
         "dfs.heartbeat.interval": 2,
         # Otherwise a power cut of all nodes loses files that were closed.
         "dfs.datanode.synconclose": "true",
-        # The journal and the NameNode share the disk, and must never find it full.
-        "dfs.datanode.du.reserved.calculator": (
-            "org.apache.hadoop.hdfs.server.datanode.fsdataset.impl.ReservedSpaceCalculator$ReservedSpaceCalculatorPercentage"
-        ),
-        "dfs.datanode.du.reserved.pct": 15,
+        "dfs.datanode.du.reserved": shutil.disk_usage(DATA).total - capacity(this),
     }
+
+
+def capacity(this: Node) -> int:
+    """Returns the bytes for blocks. The journal and the NameNode share the disk, and must never find it full.
+
+    On btrfs, the file system reports the size of the host's whole pool.
+    """
+    return min(shutil.disk_usage(DATA).total, this.disk_mb << 20) * 85 // 100
 
 
 def yarn(this: Node) -> Properties:

@@ -11,6 +11,7 @@ import backup
 import health
 import node
 import peers
+import properties
 import slots
 import yarn
 from hdfs import LEAVING, Hdfs
@@ -30,6 +31,7 @@ def watch() -> None:
     else:
         every(1, peers.Directory().update)
         every(2, health.StorageWatch().update)
+        every(10, Grower().update)
 
     if role == "server":
         election, keeper = health.Election(), Keeper()
@@ -87,6 +89,28 @@ class Keeper:
 
         self.is_set_up = True
         return hdfs.names(LEAVING)
+
+
+class Grower:
+    """Restarts a DataNode that cannot see that its disk has grown. Of those with the old size, only the first does so at a time."""
+
+    def __init__(self) -> None:
+        self.capacity = 0
+
+    def update(self) -> None:
+        this = node.this()
+        capacity = properties.capacity(this)
+        if capacity == self.capacity or not health.CAUGHT_UP.exists():
+            return
+
+        datanodes = NameNode.active().datanodes()
+        small = sorted(d.address for d in datanodes if d.capacity < capacity * 0.99)
+
+        if this.address not in small:
+            self.capacity = capacity if any(d.address == this.address for d in datanodes) else 0
+        elif this.address == small[0] and not any(d.is_silent for d in datanodes):
+            self.capacity = capacity
+            node.run("systemctl", "restart", "hadoop-datanode")
 
 
 class Prompter:
