@@ -32,6 +32,8 @@ var clientModules = []string{
 	"golang.org/x/oauth2", "golang.org/x/sys", "golang.org/x/term", "golang.org/x/text", "sigs.k8s.io/yaml",
 	"github.com/smallstep/pkcs7", "github.com/therootcompany/xz", "golang.org/x/crypto", "golang.org/x/sync", "mvdan.cc/sh/v3",
 	"github.com/coder/websocket", // for "node shell"
+	// for the keytabs of "kind check"
+	"github.com/jcmturner/aescts/v2", "github.com/jcmturner/gofork", "github.com/jcmturner/gokrb5/v8",
 }
 
 func TestOtherSystemsLinkOnlyTheClient(t *testing.T) {
