@@ -4,6 +4,7 @@ import itertools
 import unittest
 
 import accounts
+import journal
 import slots
 
 
@@ -41,6 +42,16 @@ class Accounts(unittest.TestCase):
 
         self.assertEqual(accounts.decide(revoked, {"report": "reader"}, 2010), revoked)
         self.assertEqual(accounts.decide(revoked, {"report": "reader"}, 3000), {"report": both["report"]})
+
+
+class Journal(unittest.TestCase):
+    def test_only_the_last_segment_can_be_open(self):
+        sound = ["VERSION", "edits_001-115", "edits_116-223", "edits_inprogress_224", "edits_inprogress_500.empty"]
+
+        self.assertEqual(journal.abandoned(sound), [])
+        self.assertEqual(journal.abandoned([*sound, "edits_inprogress_116"]), ["edits_inprogress_116"])
+        self.assertEqual(journal.abandoned([*sound, "edits_inprogress_300"]), ["edits_inprogress_224"])
+        self.assertEqual(journal.abandoned([*sound, "edits_224-299"]), ["edits_inprogress_224"])
 
 
 unittest.main()

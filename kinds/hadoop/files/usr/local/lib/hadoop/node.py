@@ -99,7 +99,8 @@ def run(*command: str | Path, stdin: str = "", seconds: int = 300) -> str:
     """Returns the output of a program, and fails with the end of what it has printed."""
     result = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=seconds, check=False)
     if result.returncode != 0:
-        raise Failure(f"{command[0]} failed: {(result.stdout + result.stderr).strip()[-1500:]}")
+        lines = [line for line in (result.stdout + result.stderr).splitlines() if not line.startswith("\t")]  # without Java's stack
+        raise Failure(f"{command[0]} failed: {' '.join(lines)[-1500:]}")
 
     return result.stdout.strip()
 

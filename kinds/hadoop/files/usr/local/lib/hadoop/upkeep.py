@@ -9,6 +9,7 @@ from functools import partial
 
 import backup
 import health
+import journal
 import node
 import peers
 import properties
@@ -38,6 +39,7 @@ def watch() -> None:
         jobs.append(peers.serve)
         every(1, election.watch_namenode)
         every(5, election.watch_zookeeper)
+        every(2, partial(journal.tidy, peers.JOURNAL / "current"))
         every(3, keeper.update)
         every(10, Prompter().update)
         every(60, backup.tidy)
