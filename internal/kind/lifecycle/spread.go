@@ -25,7 +25,7 @@ func (c assessor) spreadConditions() []model.Condition {
 		cond.Action = fmt.Sprintf("once three hosts have room, run 'pleiad cluster resize %s --role %s=%d', and then resize back to %d",
 			c.View.Cluster.Name, crowd[0].Spec.Role, other, len(g.Wanted))
 		if g == c.Control && c.FixedSize {
-			cond.Action = "its number of voters is fixed; once three hosts have room, move to a new cluster with 'pleiad cluster create --from-backup'"
+			cond.Action = "its number of voters is fixed; once three hosts have room, move with 'pleiad cluster create --name NAME --from-backup BACKUP'"
 		}
 		return []model.Condition{cond}
 	}
