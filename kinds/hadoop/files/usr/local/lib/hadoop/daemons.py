@@ -67,6 +67,8 @@ def configure(daemon: str) -> None:
         name_by_address(this)
     else:
         node.retry(80, lambda: node.require(knows_itself(this), "hadoop-watch has not looked for the servers yet"))
+    if daemon == "datanode":
+        node.publish(RUN / "capacity", str(properties.capacity(this)))
     if daemon == "zookeeper":
         prepare_zookeeper(this)
 

@@ -133,7 +133,7 @@ def datanode(this: Node) -> Properties:
         "dfs.heartbeat.interval": 2,
         # Otherwise a power cut of all nodes loses files that were closed.
         "dfs.datanode.synconclose": "true",
-        "dfs.datanode.du.reserved": shutil.disk_usage(DATA).total - capacity(this),
+        "dfs.datanode.du.reserved": reserve(this),
     }
 
 
@@ -143,6 +143,12 @@ def capacity(this: Node) -> int:
     On btrfs, the file system reports the size of the host's whole pool.
     """
     return min(shutil.disk_usage(DATA).total, this.disk_mb << 20) * 85 // 100
+
+
+def reserve(this: Node) -> int:
+    """Hadoop also leaves out the space that the file system keeps for itself, which on btrfs can be more than the whole disk."""
+    usage = shutil.disk_usage(DATA)
+    return max(usage.used + usage.free - capacity(this), 0)
 
 
 def yarn(this: Node) -> Properties:

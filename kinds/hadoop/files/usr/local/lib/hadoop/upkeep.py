@@ -32,7 +32,7 @@ def watch() -> None:
     else:
         every(1, peers.Directory().update)
         every(2, health.StorageWatch().update)
-        every(10, Grower().update)
+        every(10, grow)
 
     if role == "server":
         election, keeper = health.Election(), Keeper()
@@ -93,26 +93,22 @@ class Keeper:
         return hdfs.names(LEAVING)
 
 
-class Grower:
-    """Restarts a DataNode that cannot see that its disk has grown. Of those with the old size, only the first does so at a time."""
+def grow() -> None:
+    """Restarts a DataNode whose disk has grown. Of those with the old size, only the first does so at a time."""
+    if not health.CAUGHT_UP.exists():
+        return
 
-    def __init__(self) -> None:
-        self.capacity = 0
+    this = node.this()
+    growth = properties.capacity(this) - int((RUN / "capacity").read_text())
+    if growth <= 0:
+        return
 
-    def update(self) -> None:
-        this = node.this()
-        capacity = properties.capacity(this)
-        if capacity == self.capacity or not health.CAUGHT_UP.exists():
-            return
+    datanodes = NameNode.active().datanodes()
+    limit = min((d.capacity + growth / 2 for d in datanodes if d.address == this.address), default=0)
+    small = sorted(d.address for d in datanodes if d.capacity < limit)
 
-        datanodes = NameNode.active().datanodes()
-        small = sorted(d.address for d in datanodes if d.capacity < capacity * 0.99)
-
-        if this.address not in small:
-            self.capacity = capacity if any(d.address == this.address for d in datanodes) else 0
-        elif this.address == small[0] and not any(d.is_silent for d in datanodes):
-            self.capacity = capacity
-            node.run("systemctl", "restart", "hadoop-datanode")
+    if small[:1] == [this.address] and not any(d.is_silent for d in datanodes):
+        node.run("systemctl", "restart", "hadoop-datanode")
 
 
 class Prompter:
