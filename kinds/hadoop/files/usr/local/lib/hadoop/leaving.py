@@ -30,7 +30,7 @@ def admit(address: str) -> None:
 
 def fewest() -> None:
     staying = [d for d in NameNode.active().datanodes() if d.takes_blocks]
-    if capacity := sum(d.capacity for d in staying):
+    if capacity := sum(d.room for d in staying):
         needed = len(staying) * sum(d.used for d in staying) / (capacity * FULLEST)
         print(f"{math.ceil(needed)} fewer disks would be over {FULLEST:.0%} full; {LARGER}")
 
@@ -44,7 +44,7 @@ def shed() -> None:
         used = sum(d.used for d in datanodes if d.takes_blocks)
 
         require(len(others) >= len(slots.SLOTS), "fewer than three other nodes are up; see 'pleiad cluster check'")
-        require(used <= FULLEST * sum(d.capacity for d in others), f"the other disks would be over {FULLEST:.0%} full; {LARGER}")
+        require(used <= FULLEST * sum(d.room for d in others), f"the other disks would be over {FULLEST:.0%} full; {LARGER}")
 
     def is_empty(active: NameNode) -> None:
         duties = [d.duty for d in active.datanodes() if d.address == own]

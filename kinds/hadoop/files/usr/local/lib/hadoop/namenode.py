@@ -29,6 +29,12 @@ class DataNode:
     duty: str
     capacity: int
     used: int
+    remaining: int
+
+    @property
+    def room(self) -> int:
+        """Returns the bytes of blocks that fit. The capacity also counts what btrfs keeps for itself."""
+        return self.used + self.remaining
 
     @property
     def takes_blocks(self) -> bool:
@@ -80,7 +86,13 @@ class NameNode:
     def datanodes(self) -> list[DataNode]:
         return [
             DataNode(
-                d["xferaddr"].split(":")[0], d["location"], d["lastContact"] > SILENT_SECONDS, d["adminState"], d["capacity"], d["used"]
+                d["xferaddr"].split(":")[0],
+                d["location"],
+                d["lastContact"] > SILENT_SECONDS,
+                d["adminState"],
+                d["capacity"],
+                d["used"],
+                d["remaining"],
             )
             for d in json.loads(self.info("LiveNodes")).values()
         ]

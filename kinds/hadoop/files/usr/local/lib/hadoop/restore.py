@@ -57,7 +57,7 @@ class Backup:
 def unpack(id: str) -> None:
     """Reads the whole backup, so that a restore deletes nothing for one that it cannot load."""
     needed = sum(member.size * int(member.pax_headers.get(REPLICATION, 0)) for member, _ in Backup(id))
-    capacity = sum(d.capacity for d in NameNode.active().datanodes() if d.takes_blocks)
+    capacity = sum(d.room for d in NameNode.active().datanodes() if d.takes_blocks)
 
     if needed > FULLEST * capacity:
         raise Failure(

@@ -107,7 +107,8 @@ def grow() -> None:
     limit = min((d.capacity + growth / 2 for d in datanodes if d.address == this.address), default=0)
     small = sorted(d.address for d in datanodes if d.capacity < limit)
 
-    if small[:1] == [this.address] and not any(d.is_silent for d in datanodes):
+    others_serve = len(datanodes) >= len(slots.SLOTS) and not any(d.is_silent for d in datanodes)
+    if small[:1] == [this.address] and others_serve:
         node.run("systemctl", "restart", "hadoop-datanode")
 
 
