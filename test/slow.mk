@@ -167,8 +167,11 @@ test-providers: ## sign in at a real Samba domain controller, and at the Dex in 
 	PLEIAD_REAL_PROVIDERS=1 $(TEST) -count=1 -timeout 20m -v -run '^TestReal(Dex|Samba)$$' ./internal/control/tenant/accounts
 
 # These need no add-ons, so they take the image that `make test` has built.
-test-cassandra test-databases test-essentials test-hadoop test-kafka test-kinds test-kinds-kvm test-mongodb: E2E_IMAGE = $(CORE_IMAGE)
-test-histories test-large-database test-machines test-recovery test-server-upgrade test-yarn: E2E_IMAGE = $(CORE_IMAGE)
+test-databases test-essentials test-kinds test-kinds-kvm: E2E_IMAGE = $(CORE_IMAGE)
+test-histories test-large-database test-machines test-recovery test-server-upgrade: E2E_IMAGE = $(CORE_IMAGE)
+
+# These need no Kubernetes, which takes long to compile, so their devbox starts with the image of PostgreSQL.
+test-cassandra test-hadoop test-kafka test-mongodb test-yarn: E2E_IMAGE = dist/postgresql.tar
 
 .PHONY: test-kinds
 test-kinds: core-image kind-images ## take a cluster of each folder in KINDS through its life
@@ -233,41 +236,41 @@ test-databases: core-image ## fill, damage and cut off real PostgreSQL and Valke
 	$(E2E) -run '$(or $(RUN),TestDatabases|TestOperationsMeet|TestMistakes|TestRestoreTests|TestApplicationNeeds|TestImports)' -databases
 
 .PHONY: test-cassandra
-test-cassandra: core-image ## take real Cassandra clusters through losses, resizes and an upgrade while a client writes
+test-cassandra: build ## take real Cassandra clusters through losses, resizes and an upgrade while a client writes
 	@hack/install run lxd test
-	$(call kind_images,kinds/cassandra)
+	$(call kind_images,kinds/postgresql kinds/cassandra)
 	$(if $(findstring upgrade,$(or $(RUN),upgrade)),bin/pleiad image build cassandra --file dist/cassandra-earlier.tar --cache-dir $(CACHE) \
 	  --version v5.0.6 --source cassandra=kinds/cassandra/test/earlier.lock)
 	$(E2E) -run '$(or $(RUN),TestCassandra)' -databases
 
 .PHONY: test-hadoop
-test-hadoop: core-image ## take real Hadoop clusters through losses, resizes and an upgrade while a client writes
+test-hadoop: build ## take real Hadoop clusters through losses, resizes and an upgrade while a client writes
 	@hack/install run lxd test
-	$(call kind_images,kinds/hadoop)
+	$(call kind_images,kinds/postgresql kinds/hadoop)
 	$(if $(findstring upgrade,$(or $(RUN),upgrade)),bin/pleiad image build hadoop --file dist/hadoop-earlier.tar --cache-dir $(CACHE) \
 	  --version v3.4.3 --source hadoop=kinds/hadoop/test/earlier.lock)
 	$(E2E) -run '$(or $(RUN),TestHadoop)' -databases
 
 .PHONY: test-yarn
-test-yarn: core-image ## run MapReduce and Spark on a real Hadoop cluster, with Apache's binary release in HADOOP
+test-yarn: build ## run MapReduce and Spark on a real Hadoop cluster, with Apache's binary release in HADOOP
 	@hack/install run lxd test
-	$(call kind_images,kinds/spark)
+	$(call kind_images,kinds/postgresql kinds/spark)
 	bin/pleiad image build hadoop --file dist/hadoop-yarn.tar --cache-dir $(CACHE) \
 	  --source distribution=$(or $(HADOOP),$(error set HADOOP to the path of hadoop-3.5.0.tar.gz))
 	$(E2E) -run TestYARN -databases
 
 .PHONY: test-kafka
-test-kafka: core-image ## take real Kafka clusters through losses, resizes and an upgrade while a client writes
+test-kafka: build ## take real Kafka clusters through losses, resizes and an upgrade while a client writes
 	@hack/install run lxd test
-	$(call kind_images,kinds/kafka)
+	$(call kind_images,kinds/postgresql kinds/kafka)
 	$(if $(findstring upgrade,$(or $(RUN),upgrade)),bin/pleiad image build kafka --file dist/kafka-earlier.tar --cache-dir $(CACHE) \
 	  --version v4.3.2 --source kafka=kinds/kafka/test/earlier.lock)
 	$(E2E) -run '$(or $(RUN),TestKafka)' -databases
 
 .PHONY: test-mongodb
-test-mongodb: core-image ## take real MongoDB clusters through losses, restores to a time and an upgrade while a client writes
+test-mongodb: build ## take real MongoDB clusters through losses, restores to a time and an upgrade while a client writes
 	@hack/install run lxd test
-	$(call kind_images,kinds/mongodb)
+	$(call kind_images,kinds/postgresql kinds/mongodb)
 	$(if $(findstring upgrade,$(or $(RUN),upgrade)),bin/pleiad image build mongodb --file dist/mongodb-earlier.tar --cache-dir $(CACHE) \
 	  --version v7.0.34 --source mongodb=kinds/mongodb/test/earlier.lock)
 	$(E2E) -run '$(or $(RUN),TestMongoDB)' -databases

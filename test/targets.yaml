@@ -215,6 +215,7 @@ targets:
     parts:
       - {name: databases, minutes: 12, paths: "kinds/{postgresql,valkey}/", with: {KINDS: kinds/postgresql kinds/valkey}}
       - {name: mongodb, minutes: 8, paths: kinds/mongodb/, with: {KINDS: kinds/mongodb}}
+      - {name: hadoop, minutes: 8, paths: kinds/hadoop/, with: {KINDS: kinds/hadoop}}
       - {name: kafka, minutes: 12, paths: kinds/kafka/, with: {KINDS: kinds/kafka}}
       - {name: cassandra, minutes: 20, paths: kinds/cassandra/, with: {KINDS: kinds/cassandra}}
       - {name: schedulers, minutes: 12, paths: "kinds/{nomad,swarm}/", with: {KINDS: kinds/nomad kinds/swarm}}
@@ -544,7 +545,7 @@ targets:
       - name: more-first-pages
         minutes: 12
         paths: internal/cli/clustercmd/ test/e2e/firstpages_
-        with: {KINDS: kinds/cassandra kinds/kafka, RUN: TestFirstPages}
+        with: {KINDS: kinds/cassandra kinds/hadoop kinds/kafka, RUN: TestFirstPages}
       - name: certificates
         minutes: 12
         paths: kinds/{postgresql,valkey,swarm}/

@@ -19,10 +19,10 @@ func TestHadoop(t *testing.T) {
 		{"losses", "hadoop", []mishap{{"power", cutPower}, {"disk", loseNameNodeDisk}, {"undo", deleteAndBringBack}}},
 		{"operation", "hadoop", []mishap{
 			{"refusals", refuseHadoopChanges}, {"logins", connectToHadoop}, {"failover", failOverHadoop}, {"metrics", readHadoopMetrics},
-			{"full", fillHadoop},
+			{"safe mode", leaveSafeMode}, {"full", fillHadoop},
 		}},
-		{"resizes", "hadoop", []mishap{{"grow and shrink", addAndRemoveStorage}, {"force", forceOutStorage}}},
-		{"copy", "hadoop", []mishap{{"copy", copyHadoop}}},
+		{"resizes", "hadoop", []mishap{{"grow and shrink", addAndRemoveStorage}, {"replace", replaceStorage}, {"force", forceOutStorage}}},
+		{"copy", "hadoop", []mishap{{"copy", copyHadoop}, {"recovery", recoverFromBackup}}},
 		{"upgrade", "hadoop-earlier", []mishap{{"upgrade", upgradeHadoop}}},
 		{"reports", "hadoop", hadoopReports},
 	})
@@ -58,6 +58,7 @@ func addAndRemoveStorage(t *testing.T, d database) {
 		d.resize(t, "storage", 1)
 		d.expect(t, "done", "hdfs dfs -put /test /spread && echo done")
 		d.on(t, d.holder(t), "hdfs-admin dfsadmin -report | grep 'Live datanodes (4)'")
+		d.b.run(t, 10*time.Minute, "cluster", "run", d.name, "balance")
 
 		d.resize(t, "storage", 0)
 		d.on(t, d.holder(t), `hdfs-admin fsck /spread | grep -E 'Average block replication:\s+3.0'`)
@@ -68,9 +69,21 @@ func addAndRemoveStorage(t *testing.T, d database) {
 	}
 }
 
+// replaceStorage replaces a node that has begun to leave. Its mark must not stay for the next node with that address.
+func replaceStorage(t *testing.T, d database) {
+	d.resize(t, "storage", 1)
+	node := nodesWithRole(t, d.b, d.name, "storage")[0]
+	d.on(t, d.holder(t), "hdfs-admin dfs -mkdir /system/leaving/"+d.b.machine(t, node).address)
+
+	underLoad(t, d, func() { d.b.run(t, 15*time.Minute, "node", "replace", node.Name) })
+
+	if marks := d.on(t, d.holder(t), "hdfs-admin dfs -ls /system/leaving"); marks != "" {
+		t.Errorf("got the marks %q, want none", marks)
+	}
+}
+
 // forceOutStorage has files with two copies, some of which are on the node that goes.
 func forceOutStorage(t *testing.T, d database) {
-	d.resize(t, "storage", 1)
 	d.expect(t, "done", "hdfs dfs -D dfs.replication=2 -put /test /pairs && echo done")
 
 	d.b.run(t, 15*time.Minute, "cluster", "resize", d.name, "--role", "storage=0", "--force")
@@ -117,6 +130,13 @@ func readHadoopMetrics(t *testing.T, d database) {
 for line in 'namenode_num_live_data_nodes 3' 'namenode_missing_blocks 0' 'journalnode_up 1' 'datanode_num_failed_volumes 0'; do
   echo "$metrics" | grep -x "hadoop_$line" || { echo "got $metrics, want $line" && exit 1; }
 done`)
+}
+
+func leaveSafeMode(t *testing.T, d database) {
+	d.on(t, d.holder(t), "hdfs-admin dfsadmin -safemode enter")
+	awaitCondition(t, d.b, d.name, 2*time.Minute, "WritesPossible", "False", "leave-safe-mode")
+
+	d.b.run(t, 5*time.Minute, "cluster", "run", d.name, "leave-safe-mode")
 }
 
 // fillHadoop leaves the DataNodes no room for a block. The NameNodes share the disks, and must keep working.

@@ -14,7 +14,7 @@ import (
 	"github.com/pleiad/pleiad/internal/testutil/wiretest"
 )
 
-// TestPartitions cuts the largest minority off from five voters, and then from three.
+// TestPartitions cuts the largest minority off from five voters if the kind can have so many, and then from three.
 func TestPartitions(t *testing.T) {
 	b := kindBox(t)
 	for _, folder := range strings.Fields(*kindFolders) {
@@ -23,20 +23,25 @@ func TestPartitions(t *testing.T) {
 			k := newKindTrial(t, b, folder)
 			i := slices.IndexFunc(k.kind.Roles, func(r model.NodeRole) bool { return r.Group == model.GroupControlPlane })
 			voters := k.kind.Roles[i]
-			if !slices.Contains(voters.Counts, 5) {
-				t.Skip("the kind cannot have five voters")
+			if !slices.Contains(voters.Counts, 3) {
+				t.Skip("the kind cannot have three voters")
 			}
+
 			k.shape = map[string]int{}
 			for _, r := range k.roles() {
 				k.shape[r.Name] = 0
 			}
-			k.shape[voters.Name] = 5
+			k.shape[voters.Name] = 3
+
+			stages := []kindStage{{"create", k.create}}
+			if slices.Contains(voters.Counts, 5) {
+				k.shape[voters.Name] = 5
+				stages = append(stages, kindStage{"five", k.partition}, kindStage{"shrink", func(t *testing.T) { k.resize(t, voters.Name, 3) }})
+			}
+
 			check(t, os.RemoveAll(filepath.Join(k.client.root, "test", "prove.sh"))) // it expects other nodes
 			t.Cleanup(func() { k.delete(t) })
-			k.run(t, []kindStage{
-				{"create", k.create}, {"five", k.partition},
-				{"shrink", func(t *testing.T) { k.resize(t, voters.Name, 3) }}, {"three", k.partition},
-			})
+			k.run(t, append(stages, kindStage{"three", k.partition}))
 		})
 	}
 }

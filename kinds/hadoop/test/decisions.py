@@ -4,6 +4,7 @@ import itertools
 import unittest
 
 import accounts
+import datanodes
 import journal
 import slots
 
@@ -42,6 +43,40 @@ class Accounts(unittest.TestCase):
 
         self.assertEqual(accounts.decide(revoked, {"report": "reader"}, 2010), revoked)
         self.assertEqual(accounts.decide(revoked, {"report": "reader"}, 3000), {"report": both["report"]})
+
+
+def datanode(address, used=0, capacity=100, overhead=0, is_silent=False, duty="In Service"):
+    return datanodes.DataNode(address, "/rack", is_silent, duty, capacity, used, capacity - overhead - used)
+
+
+class DataNodes(unittest.TestCase):
+    def test_room_is_what_blocks_can_use(self):
+        nodes = [datanode("a", used=10, capacity=500, overhead=400), datanode("b", is_silent=True), datanode("c", duty="Decommissioned")]
+        self.assertEqual(datanodes.room(nodes), 100)
+
+    def test_the_disks_that_stay_must_hold_all_blocks(self):
+        light, heavy = ([datanode(address, used) for address in "abcd"] for used in (60, 61))
+
+        self.assertEqual(datanodes.fewest(light), 3)
+        self.assertEqual(datanodes.removal_problem(light, "d"), "")
+
+        self.assertEqual(datanodes.fewest(heavy), 4)
+        self.assertIn("over 80% full", datanodes.removal_problem(heavy, "d"))
+
+        self.assertEqual(datanodes.fewest([]), 0)
+
+    def test_three_nodes_must_stay(self):
+        nodes = [datanode("a"), datanode("b"), datanode("c", is_silent=True), datanode("d")]
+        self.assertIn("fewer than three", datanodes.removal_problem(nodes, "d"))
+
+    def test_one_node_restarts_for_its_larger_disk(self):
+        def restarting(*nodes):
+            return [d.address for d in nodes if d.capacity == 100 and datanodes.grows_next(list(nodes), d.address, 100)]
+
+        self.assertEqual(restarting(datanode("c"), datanode("a"), datanode("b")), ["a"])
+        self.assertEqual(restarting(datanode("c"), datanode("a", capacity=200), datanode("b")), ["b"])
+        self.assertEqual(restarting(datanode("a"), datanode("b"), datanode("c", is_silent=True)), [])
+        self.assertEqual(restarting(datanode("a"), datanode("b")), [])
 
 
 class Journal(unittest.TestCase):

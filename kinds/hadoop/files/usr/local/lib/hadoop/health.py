@@ -10,6 +10,7 @@ import node
 import peers
 import slots
 import yarn
+from datanodes import COPIES
 from namenode import NameNode
 from node import RUN, Failure
 from properties import NODEMANAGER_PORT, ZOOKEEPER_PORT
@@ -166,7 +167,7 @@ class StorageWatch(Watch):
         if any(d.is_silent for d in datanodes):
             return f"silence {int(time.time())}"
 
-        thin = active.thin_blocks() if sum(d.takes_blocks for d in datanodes) >= 3 else 0
+        thin = active.thin_blocks() if sum(d.takes_blocks for d in datanodes) >= COPIES else 0
         return f"blocks {thin}" if thin > 0 else ""
 
     def journal_takes_edits(self) -> bool:

@@ -1,19 +1,13 @@
-"""Takes nodes out of HDFS and YARN. A mark in HDFS tells both NameNodes, whose keepers pass it on; see upkeep.py."""
+"""Takes nodes out of HDFS and YARN. A mark in HDFS tells both NameNodes, whose keepers pass it on; see keeper.py."""
 
-import math
 from collections.abc import Callable
 
+import datanodes
 import node
-import slots
 import yarn
 from hdfs import LEAVING, Hdfs
 from namenode import NameNode
 from node import require
-
-# How full the disks that stay can get.
-FULLEST = 0.8
-
-LARGER = "keep the nodes, delete files, or enlarge the disks with 'pleiad cluster update NAME --data-disk-size GB'"
 
 
 def with_active(seconds: float, work: Callable[[NameNode], None]) -> None:
@@ -25,26 +19,27 @@ def exclude(address: str) -> None:
 
 
 def admit(address: str) -> None:
-    with_active(100, lambda active: Hdfs(active.web).delete(f"{LEAVING}/{address}"))
+    """Looks first, because a NameNode in safe mode refuses each deletion."""
+
+    def unmark(active: NameNode) -> None:
+        hdfs = Hdfs(active.web)
+        if hdfs.status(f"{LEAVING}/{address}"):
+            hdfs.delete(f"{LEAVING}/{address}")
+
+    with_active(100, unmark)
 
 
 def fewest() -> None:
-    staying = [d for d in NameNode.active().datanodes() if d.takes_blocks]
-    if capacity := sum(d.room for d in staying):
-        needed = len(staying) * sum(d.used for d in staying) / (capacity * FULLEST)
-        print(f"{math.ceil(needed)} fewer disks would be over {FULLEST:.0%} full; {LARGER}")
+    if needed := datanodes.fewest(NameNode.active().datanodes()):
+        print(f"{needed} fewer disks would be over {datanodes.FULLEST:.0%} full; {datanodes.LARGER}")
 
 
 def shed() -> None:
     own = node.this().address
 
     def has_room(active: NameNode) -> None:
-        datanodes = active.datanodes()
-        others = [d for d in datanodes if d.takes_blocks and d.address != own]
-        used = sum(d.used for d in datanodes if d.takes_blocks)
-
-        require(len(others) >= len(slots.SLOTS), "fewer than three other nodes are up; see 'pleiad cluster check'")
-        require(used <= FULLEST * sum(d.room for d in others), f"the other disks would be over {FULLEST:.0%} full; {LARGER}")
+        problem = datanodes.removal_problem(active.datanodes(), own)
+        require(not problem, problem)
 
     def is_empty(active: NameNode) -> None:
         duties = [d.duty for d in active.datanodes() if d.address == own]

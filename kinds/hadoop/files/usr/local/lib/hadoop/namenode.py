@@ -3,11 +3,11 @@
 import json
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from typing import cast
 
 import peers
 import slots
+from datanodes import DataNode
 from node import Failure
 
 from web import Web
@@ -16,29 +16,6 @@ PORT = 9871
 
 # A DataNode reports every two seconds.
 SILENT_SECONDS = 15
-
-
-@dataclass(frozen=True)
-class DataNode:
-    """One that the NameNode has not given up on yet."""
-
-    address: str
-    rack: str
-    is_silent: bool
-    # "In Service", "Decommission In Progress" or "Decommissioned"
-    duty: str
-    capacity: int
-    used: int
-    remaining: int
-
-    @property
-    def room(self) -> int:
-        """Returns the bytes of blocks that fit. The capacity also counts what btrfs keeps for itself."""
-        return self.used + self.remaining
-
-    @property
-    def takes_blocks(self) -> bool:
-        return self.duty == "In Service" and not self.is_silent
 
 
 class NameNode:

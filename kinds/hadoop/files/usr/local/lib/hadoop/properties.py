@@ -137,11 +137,13 @@ def datanode(this: Node) -> Properties:
     }
 
 
-def capacity(this: Node) -> int:
-    """Returns the bytes for blocks. The journal and the NameNode share the disk, and must never find it full.
+def shares_pool(this: Node) -> bool:
+    """Reports whether the file system shows the size of the host's whole pool instead of the disk's, as btrfs does."""
+    return shutil.disk_usage(DATA).total > this.disk_mb << 20
 
-    On btrfs, the file system reports the size of the host's whole pool.
-    """
+
+def capacity(this: Node) -> int:
+    """Returns the bytes for blocks. The journal and the NameNode share the disk, and must never find it full."""
     return min(shutil.disk_usage(DATA).total, this.disk_mb << 20) * 85 // 100
 
 

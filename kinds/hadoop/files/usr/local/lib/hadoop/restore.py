@@ -6,6 +6,7 @@ import tarfile
 from collections.abc import Iterator
 from typing import IO
 
+import datanodes
 import node
 import review
 from backup import ACL, BLOCK_SIZE, FILES, MANIFEST, REPLICATION, XATTRS, forget_members
@@ -57,7 +58,7 @@ class Backup:
 def unpack(id: str) -> None:
     """Reads the whole backup, so that a restore deletes nothing for one that it cannot load."""
     needed = sum(member.size * int(member.pax_headers.get(REPLICATION, 0)) for member, _ in Backup(id))
-    capacity = sum(d.room for d in NameNode.active().datanodes() if d.takes_blocks)
+    capacity = datanodes.room(NameNode.active().datanodes())
 
     if needed > FULLEST * capacity:
         raise Failure(

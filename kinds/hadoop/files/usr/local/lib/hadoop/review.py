@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import node
 import slots
+from datanodes import COPIES
 from hdfs import SYSTEM, Hdfs
 from namenode import NameNode
 from node import Failure
@@ -43,7 +44,7 @@ def write_problem(active: NameNode) -> str:
         with hdfs.transferring():
             hdfs.create(f"{SYSTEM}/health", 1, [b"\n"])
     except Failure:
-        is_up = sum(d.takes_blocks for d in active.datanodes()) >= len(slots.SLOTS)
+        is_up = sum(d.takes_blocks for d in active.datanodes()) >= COPIES
         return f"HDFS does not take a test write, maybe because its disks are full; {ROOM}" if is_up else f"a test write fails; {CHECK}"
     return ""
 
