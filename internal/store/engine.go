@@ -9,19 +9,15 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
-	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
-	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
-	"go.etcd.io/etcd/server/v3/proxy/grpcproxy/adapter"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
-	"google.golang.org/grpc"
 
 	"github.com/pleiad/pleiad/internal/model"
 )
@@ -46,9 +42,10 @@ const (
 
 // engine is an etcd server in this process. It opens no sockets.
 type engine struct {
-	etcd *embed.Etcd
-	lock *os.File
-	dead atomic.Bool // haltForever has stopped one of etcd's goroutines
+	etcd  *embed.Etcd
+	lock  *os.File
+	calls engineCalls
+	dead  chan struct{} // closed when haltForever has stopped one of etcd's goroutines
 }
 
 // startEngine starts etcd in dir and waits until it is ready. If etcd fails fatally, now or
@@ -79,9 +76,10 @@ func startEngine(ctx context.Context, dir string, o Options, ready *atomic.Bool,
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModePeriodic, "10m"
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries = snapshotEntries, keptEntries
 	cfg.UnsafeNoFsync = o.UnsafeNoFsync
-	e := &engine{lock: lock}
+	e := &engine{lock: lock, dead: make(chan struct{})}
+	markDead := sync.OnceFunc(func() { close(e.dead) })
 	core := &etcdLog{log: o.Logger.With("component", "etcd"), ready: ready, died: func(err error) {
-		e.dead.Store(true)
+		markDead()
 		died(err)
 	}}
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zap.New(core, zap.WithFatalHook(haltForever{})))
@@ -132,81 +130,20 @@ func lockDir(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// client returns a client that calls the engine directly. Every call ends with its context.
-func (e *engine) client() *clientv3.Client {
-	c := v3client.New(e.etcd.Server)
-	c.KV = clientv3.NewKVFromKVClient(boundedKV{adapter.KvServerToKvClient(v3rpc.NewQuotaKVServer(e.etcd.Server))}, c)
-	maintenance := adapter.MaintenanceServerToMaintenanceClient(v3rpc.NewMaintenanceServer(e.etcd.Server, nil))
-	c.Maintenance = clientv3.NewMaintenanceFromMaintenanceClient(boundedMaintenance{maintenance}, c)
-	return c
-}
-
-// boundedKV ends calls when their context ends. etcd ignores the context while it waits for
-// locks, and a dead engine may hold these forever.
-type boundedKV struct{ etcdserverpb.KVClient }
-
-func (b boundedKV) Range(ctx context.Context, r *etcdserverpb.RangeRequest, o ...grpc.CallOption) (*etcdserverpb.RangeResponse, error) {
-	return bounded(ctx, r, o, b.KVClient.Range)
-}
-
-func (b boundedKV) Put(ctx context.Context, r *etcdserverpb.PutRequest, o ...grpc.CallOption) (*etcdserverpb.PutResponse, error) {
-	return bounded(ctx, r, o, b.KVClient.Put)
-}
-
-func (b boundedKV) DeleteRange(ctx context.Context, r *etcdserverpb.DeleteRangeRequest, o ...grpc.CallOption) (*etcdserverpb.DeleteRangeResponse, error) {
-	return bounded(ctx, r, o, b.KVClient.DeleteRange)
-}
-
-func (b boundedKV) Txn(ctx context.Context, r *etcdserverpb.TxnRequest, o ...grpc.CallOption) (*etcdserverpb.TxnResponse, error) {
-	return bounded(ctx, r, o, b.KVClient.Txn)
-}
-
-func (b boundedKV) Compact(ctx context.Context, r *etcdserverpb.CompactionRequest, o ...grpc.CallOption) (*etcdserverpb.CompactionResponse, error) {
-	return bounded(ctx, r, o, b.KVClient.Compact)
-}
-
-// boundedMaintenance is like boundedKV.
-type boundedMaintenance struct{ etcdserverpb.MaintenanceClient }
-
-func (b boundedMaintenance) Status(ctx context.Context, r *etcdserverpb.StatusRequest, o ...grpc.CallOption) (*etcdserverpb.StatusResponse, error) {
-	return bounded(ctx, r, o, b.MaintenanceClient.Status)
-}
-
-// defragment shrinks the engine's file. All other calls wait meanwhile.
-func (e *engine) defragment(ctx context.Context) error {
-	_, err := bounded(ctx, nil, nil, func(context.Context, *struct{}, ...grpc.CallOption) (*struct{}, error) {
-		return nil, e.etcd.Server.Defragment()
-	})
-	return err
-}
-
-// bounded waits for the answer to a call until ctx ends. If the engine never answers, the
-// call's goroutine remains until the process ends.
-func bounded[Req, Resp any](ctx context.Context, r *Req, o []grpc.CallOption,
-	call func(context.Context, *Req, ...grpc.CallOption) (*Resp, error)) (*Resp, error) {
-	type answer struct {
-		resp *Resp
-		err  error
-	}
-	answers := make(chan answer, 1)
-	go func() {
-		resp, err := call(ctx, r, o...)
-		answers <- answer{resp, err}
-	}()
-	select {
-	case a := <-answers:
-		return a.resp, a.err
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-}
-
+// stop waits for the running calls, and stops etcd. A dead engine cannot be stopped; it ends with the process.
 func (e *engine) stop() error {
-	if e.dead.Load() {
-		return nil // a dead engine cannot be stopped; it ends with the process
+	select {
+	case <-e.calls.end():
+	case <-e.dead:
 	}
-	e.etcd.Close()
-	return e.lock.Close()
+
+	select {
+	case <-e.dead:
+		return nil
+	default:
+		e.etcd.Close()
+		return e.lock.Close()
+	}
 }
 
 // dial creates a client for an external cluster. It does not wait for a connection.

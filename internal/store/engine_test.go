@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
 	"github.com/pleiad/pleiad/internal/model"
@@ -254,9 +256,44 @@ func TestStuckEngine(t *testing.T) {
 	defer close(held)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
-	if _, err := (boundedKV{stuck{held: held}}).Range(ctx, nil); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := (boundedKV{stuck{held: held}, &engineCalls{}}).Range(ctx, nil); !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("got error %v, want DeadlineExceeded", err)
 	}
+}
+
+// TestCloseDuringReads has callers that give up at once, so that their reads run on inside the engine.
+func TestCloseDuringReads(t *testing.T) {
+	s := open(t, embedded(t))
+
+	// After a commit and a further write, etcd has the older values only in its file.
+	s.etcd.engine.etcd.Server.Backend().ForceCommit()
+	if _, err := s.etcd.client.Put(testContext(t), "filler", ""); err != nil {
+		t.Fatal(err)
+	}
+
+	read := func(ctx context.Context) error {
+		_, err := s.etcd.client.Get(ctx, s.etcd.prefix, clientv3.WithPrefix(), clientv3.WithSerializable())
+		return err
+	}
+
+	var readers sync.WaitGroup
+	for range 4 {
+		readers.Go(func() {
+			for err := error(nil); !errors.Is(err, ErrClosed) && t.Context().Err() == nil; {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+				err = read(ctx)
+				cancel()
+			}
+		})
+	}
+
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := read(testContext(t)); !errors.Is(err, ErrClosed) {
+		t.Fatalf("got error %v from a read after Close, want ErrClosed", err)
+	}
+	readers.Wait()
 }
 
 // TestRestartFromSnapshot checks that a restart replays few entries; see snapshotEntries.
