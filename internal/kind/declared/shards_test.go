@@ -42,7 +42,9 @@ access: {}
 type ringWorld struct {
 	*gridWorld
 	// says has the outputs of the nodes' checks, by name.
-	says   map[string]string
+	says map[string]string
+	// misses has the outputs of their surveys.
+	misses map[string]string
 	fewest string
 }
 
@@ -72,7 +74,7 @@ func (w *ringWorld) observe() {
 			continue
 		}
 
-		outputs := map[string]string{observeSelf: w.says[n.VM.Name], observeFewest: w.fewest}
+		outputs := map[string]string{observeSelf: w.says[n.VM.Name], observeDown: w.misses[n.VM.Name], observeFewest: w.fewest}
 		for _, o := range n.Plan.Observe {
 			w.Agents.Observe(n.VM.Name, o.ID, []string{outputs[o.ID]})
 		}
@@ -98,6 +100,17 @@ func (w *ringWorld) record(prefix string) *[]string {
 		return true
 	}
 	return &done
+}
+
+func TestCutOffLeaderIsTheOneToMend(t *testing.T) {
+	w := newRingWorld(t)
+	w.misses = map[string]string{"demo-server-0": "demo-server-1\ndemo-server-2\ndemo-worker-0\ndemo-worker-1"}
+	w.pass(time.Minute)
+	checkEqual(t, nil, w.with("", having(lifecycle.StepRemedy)), []string{"demo-server-0"})
+
+	w.misses["demo-server-0"] = "demo-server-2\ndemo-worker-0\ndemo-worker-1"
+	w.pass(time.Minute)
+	checkEqual(t, nil, w.with("", having(lifecycle.StepRemedy)), []string{"demo-server-2", "demo-worker-0", "demo-worker-1"})
 }
 
 func TestShardsRestartInTurn(t *testing.T) {

@@ -115,21 +115,6 @@ func (c *Cluster) findFounder() {
 	}
 }
 
-// hearLeader gives the members in a leader's charge its complaints about them.
-func (c *Cluster) hearLeader(g *Group) {
-	if !g.Up() {
-		g.Sight = Sight{Failure: noObserver}
-		return
-	}
-	var complaints map[string]Complaint
-	if complaints, g.Sight = c.software.Complaints(g.Leader); len(complaints) == 0 {
-		return
-	}
-	for _, n := range c.InCharge(g, c.All).Where(IsMember) {
-		n.Complaint = complaints[n.Spec.Name]
-	}
-}
-
 // wardenOf returns the group whose leader observes and removes a node.
 func (c *Cluster) wardenOf(n *Node) *Group {
 	if isWorker(n) {
