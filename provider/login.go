@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,8 +10,10 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
+	"github.com/hashicorp/terraform-plugin-framework/resource/schema/mapplanmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringplanmodifier"
+	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	api "github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/rules/manifest"
@@ -26,6 +29,13 @@ func (loginResource) Metadata(_ context.Context, _ resource.MetadataRequest, res
 
 func (loginResource) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
 	replaces, stays := []planmodifier.String{stringplanmodifier.RequiresReplace()}, []planmodifier.String{stringplanmodifier.UseStateForUnknown()}
+	secrets := func(description string) schema.Attribute {
+		return schema.MapAttribute{
+			ElementType: types.StringType, Computed: true, Sensitive: true, Description: description,
+			PlanModifiers: []planmodifier.Map{mapplanmodifier.UseStateForUnknown()},
+		}
+	}
+
 	resp.Schema.Blocks = timeoutsSchema()
 	resp.Schema.Attributes = map[string]schema.Attribute{
 		"cluster_id":     schema.StringAttribute{Required: true, PlanModifiers: replaces, Description: "The cluster's object_id."},
@@ -34,6 +44,12 @@ func (loginResource) Schema(_ context.Context, _ resource.SchemaRequest, resp *r
 		"user":           schema.StringAttribute{Computed: true, PlanModifiers: stays, Description: "User name in the cluster."},
 		"password":       schema.StringAttribute{Computed: true, PlanModifiers: stays, Sensitive: true, Description: "Password of that user."},
 		"ca_certificate": schema.StringAttribute{Computed: true, PlanModifiers: stays, Description: "CA that verifies the cluster, PEM."},
+
+		"directory": schema.StringAttribute{
+			Optional: true, PlanModifiers: replaces, Description: "Where the application will have the files. Default: its working directory.",
+		},
+		"files_base64": secrets("Files for the application by name, if a password is not enough for the cluster's type."),
+		"variables":    secrets("Environment variables that go with those files."),
 	}
 }
 
@@ -44,14 +60,21 @@ func (loginResource) ValidateConfig(_ context.Context, req resource.ValidateConf
 func (r loginResource) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
 	ctx, cancel := withTimeout(ctx, req.Plan.Raw, "create")
 	defer cancel()
+
 	a := attributesOf(req.Plan.Raw)
 	issued, err := r.client.Clusters.CreateLogin(ctx, a.text("cluster_id"), api.ClusterLoginSpec{Name: a.text("name"), Role: a.text("role")})
-	if err == nil {
-		a["user"], a["password"], a["ca_certificate"] = text(issued.User), text(issued.Password), text(issued.CA)
-		resp.State.Raw = a.object(req.Plan.Raw.Type())
-		resp.Diagnostics.Append(r.noteCluster(ctx, a, resp.Private)...)
-		_, err = r.client.Tasks.Wait(ctx, issued.TaskID, nil)
+	if report(&resp.Diagnostics, "Cannot create the login", err) {
+		return
 	}
+
+	env, dir := *cmp.Or(issued.Environment, &api.ClientEnvironment{}), cmp.Or(a.text("directory"), ".")
+	a["user"], a["password"], a["ca_certificate"] = text(issued.User), text(issued.Password), text(issued.CA)
+	a["files_base64"], a["variables"] = loginFiles(env, dir), loginVariables(env, dir)
+
+	resp.State.Raw = a.object(req.Plan.Raw.Type())
+	resp.Diagnostics.Append(r.noteCluster(ctx, a, resp.Private)...)
+
+	_, err = r.client.Tasks.Wait(ctx, issued.TaskID, nil)
 	report(&resp.Diagnostics, "Cannot create the login", err)
 }
 

@@ -214,6 +214,8 @@ func TestStateOfV060(t *testing.T) {
 	s.Run(0, "plan -detailed-exitcode")
 	s.edit("team.tf", "delete_volumes", "settings = { verbose = true }\ndelete_volumes")
 	s.Run(0, "apply -auto-approve -refresh=false", inPlace)
+	s.edit("team.tf", `= "shop"`, `= "shop"`+"\ntimeouts { delete = \"5m\" }")
+	s.Run(0, "apply -auto-approve -refresh=false", "0 added, 1 changed")
 
 	s.Write("terraform.tfstate", state)
 	s.byHand(s.client.Clusters.Delete(t.Context(), cl.ID))
