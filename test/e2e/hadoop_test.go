@@ -61,7 +61,7 @@ func addAndRemoveStorage(t *testing.T, d database) {
 		d.b.run(t, 10*time.Minute, "cluster", "run", d.name, "balance")
 
 		d.resize(t, "storage", 0)
-		d.on(t, d.holder(t), `hdfs-admin fsck /spread | grep -E 'Average block replication:\s+3.0'`)
+		expectCopies(t, d, "/spread", "3.0")
 	})
 
 	if slices.ContainsFunc(get[[]model.Disk](t, d.b, "disk", "list"), func(d model.Disk) bool { return d.IsSetAside() }) {
@@ -90,7 +90,16 @@ func forceOutStorage(t *testing.T, d database) {
 	d.counts["storage"] = 0
 	deleteOldDisks(t, d)
 
-	d.on(t, d.holder(t), "hdfs-admin fsck /pairs | grep -E 'Average block replication:\\s+2.0'")
+	expectCopies(t, d, "/pairs", "2.0")
+}
+
+func expectCopies(t *testing.T, d database, folder, want string) {
+	t.Helper()
+
+	got := d.on(t, d.holder(t), "hdfs-admin fsck "+folder+` | sed -n 's/.*Average block replication:\s*//p'`)
+	if got != want {
+		t.Errorf("got %q copies of the blocks in %s, want %s", got, folder, want)
+	}
 }
 
 func refuseHadoopChanges(t *testing.T, d database) {

@@ -1,7 +1,7 @@
 #!/bin/sh
 # web PATH QUERY [OPTION...] sends a request to WebHDFS. That takes far less time than a start of Java.
 web() {
-  web_url="$WEBHDFS_URL$1?$2" && shift 2
+  web_url="$WEBHDFS_URL$(echo "$1" | sed 's/ /%20/g')?$2" && shift 2
   curl --silent --show-error --fail-with-body --max-time 40 --negotiate --user : --cacert "$HADOOP_CONF_DIR/ca.pem" --location "$@" "$web_url"
 }
 

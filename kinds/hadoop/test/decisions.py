@@ -50,6 +50,10 @@ def datanode(address, used=0, capacity=100, overhead=0, is_silent=False, duty="I
 
 
 class DataNodes(unittest.TestCase):
+    def test_an_expired_node_is_silent_until_its_copies_no_longer_count(self):
+        nodes = datanodes.with_expired([datanode("a")], {"a": "/rack", "b": "/rack"})
+        self.assertEqual([(d.address, d.is_silent) for d in nodes], [("a", False), ("b", True)])
+
     def test_room_is_what_blocks_can_use(self):
         nodes = [datanode("a", used=10, capacity=500, overhead=400), datanode("b", is_silent=True), datanode("c", duty="Decommissioned")]
         self.assertEqual(datanodes.room(nodes), 100)

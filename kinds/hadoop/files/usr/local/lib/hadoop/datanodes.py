@@ -18,7 +18,7 @@ class DataNode:
     address: str
     rack: str
     is_silent: bool
-    # "In Service", "Decommission In Progress" or "Decommissioned"
+    # "In Service", "Decommission In Progress", "Decommissioned" or "Expired"
     duty: str
     capacity: int
     used: int
@@ -27,6 +27,12 @@ class DataNode:
     @property
     def takes_blocks(self) -> bool:
         return self.duty == "In Service" and not self.is_silent
+
+
+def with_expired(live: list[DataNode], racks: dict[str, str]) -> list[DataNode]:
+    """Adds a silent node for each further address that has a rack."""
+    expired = racks.keys() - {d.address for d in live}
+    return live + [DataNode(address, racks[address], True, "Expired", 0, 0, 0) for address in sorted(expired)]
 
 
 def room(datanodes: list[DataNode]) -> int:

@@ -7,7 +7,7 @@ from typing import cast
 
 import peers
 import slots
-from datanodes import DataNode
+from datanodes import DataNode, with_expired
 from node import Failure
 
 from web import Web
@@ -61,6 +61,16 @@ class NameNode:
         return counts["LowRedundancyBlocks"] + counts["PendingReconstructionBlocks"] - counts["MissingBlocks"]
 
     def datanodes(self) -> list[DataNode]:
+        """Includes those that count as dead, but whose copies count until the next check, which can be minutes away."""
+        live = self.live_datanodes()
+        if not live:
+            return []
+
+        topology = cast(list[dict[str, list[dict[str, str]]]], self.web.ask("GET", "/topology"))
+        racks = {d["ip"].split(":")[0]: rack for entry in topology for rack, members in entry.items() for d in members}
+        return with_expired(live, racks)
+
+    def live_datanodes(self) -> list[DataNode]:
         return [
             DataNode(
                 d["xferaddr"].split(":")[0],

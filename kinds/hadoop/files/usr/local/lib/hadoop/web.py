@@ -59,7 +59,7 @@ class Web:
         self.connection = self.connection or self.connect()
 
         try:
-            self.connection.request(method, target, body, headers)
+            self.connection.request(method, target, body, {"Accept": "application/json, */*"} | headers)
             answer = self.connection.getresponse()
         except (OSError, http.client.HTTPException) as error:
             self.close()
