@@ -18,4 +18,7 @@
   <property><name>dfs.client.block.write.replace-datanode-on-failure.min-replication</name><value>2</value></property>
   <property><name>dfs.client.block.write.locateFollowingBlock.retries</name><value>8</value></property>
   <property><name>dfs.client.write.exclude.nodes.cache.expiry.interval.millis</name><value>20000</value></property>
+
+  <!-- If all nodes of a write have restarted, nobody can read its file until the NameNode has closed it. -->
+  <property><name>dfs.client.write.recover.lease.on.close.exception</name><value>true</value></property>
 </configuration>

@@ -6,6 +6,7 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.io.IOUtils;
 
 /** Writes numbers into a folder until /running is deleted: most into one open file, and each tenth into a file of its own. */
 public class Load {
@@ -32,8 +33,12 @@ public class Load {
           acknowledged.println(number);
         } catch (IOException e) {
           System.out.println(number + ": " + e.toString().lines().findFirst().orElseThrow());
-          log = number % 10 == 0 ? log : null;
           errors++;
+
+          if (number % 10 != 0) {
+            IOUtils.closeStream(log);
+            log = null;
+          }
         }
       }
     }
