@@ -143,7 +143,7 @@ done`)
 
 func leaveSafeMode(t *testing.T, d database) {
 	d.on(t, d.holder(t), "hdfs-admin dfsadmin -safemode enter")
-	awaitCondition(t, d.b, d.name, 2*time.Minute, "WritesPossible", "False", "leave-safe-mode")
+	awaitCondition(t, d.b, d.name, 2*time.Minute, "WritesPossible", "False", "safe mode")
 
 	d.b.run(t, 5*time.Minute, "cluster", "run", d.name, "leave-safe-mode")
 }
