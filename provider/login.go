@@ -10,10 +10,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
-	"github.com/hashicorp/terraform-plugin-framework/resource/schema/mapplanmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringplanmodifier"
-	"github.com/hashicorp/terraform-plugin-framework/types"
 
 	api "github.com/pleiad/pleiad/client/types"
 	"github.com/pleiad/pleiad/internal/rules/manifest"
@@ -29,13 +27,6 @@ func (loginResource) Metadata(_ context.Context, _ resource.MetadataRequest, res
 
 func (loginResource) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
 	replaces, stays := []planmodifier.String{stringplanmodifier.RequiresReplace()}, []planmodifier.String{stringplanmodifier.UseStateForUnknown()}
-	secrets := func(description string) schema.Attribute {
-		return schema.MapAttribute{
-			ElementType: types.StringType, Computed: true, Sensitive: true, Description: description,
-			PlanModifiers: []planmodifier.Map{mapplanmodifier.UseStateForUnknown()},
-		}
-	}
-
 	resp.Schema.Blocks = timeoutsSchema()
 	resp.Schema.Attributes = map[string]schema.Attribute{
 		"cluster_id":     schema.StringAttribute{Required: true, PlanModifiers: replaces, Description: "The cluster's object_id."},
@@ -48,8 +39,7 @@ func (loginResource) Schema(_ context.Context, _ resource.SchemaRequest, resp *r
 		"directory": schema.StringAttribute{
 			Optional: true, PlanModifiers: replaces, Description: "Where the application will have the files. Default: its working directory.",
 		},
-		"files_base64": secrets("Files for the application by name, if a password is not enough for the cluster's type."),
-		"variables":    secrets("Environment variables that go with those files."),
+		"environment": environmentSchema(),
 	}
 }
 
@@ -67,9 +57,8 @@ func (r loginResource) Create(ctx context.Context, req resource.CreateRequest, r
 		return
 	}
 
-	env, dir := *cmp.Or(issued.Environment, &api.ClientEnvironment{}), cmp.Or(a.text("directory"), ".")
 	a["user"], a["password"], a["ca_certificate"] = text(issued.User), text(issued.Password), text(issued.CA)
-	a["files_base64"], a["variables"] = loginFiles(env, dir), loginVariables(env, dir)
+	a["environment"] = environmentOf(a["environment"].Type(), issued.Environment, cmp.Or(a.text("directory"), "."))
 
 	resp.State.Raw = a.object(req.Plan.Raw.Type())
 	resp.Diagnostics.Append(r.noteCluster(ctx, a, resp.Private)...)

@@ -3,9 +3,9 @@ package terraform
 import "testing"
 
 const loginOutputs = `
-output "config" { value = nonsensitive(base64decode(pleiad_cluster_login.shop.files_base64["db.conf"])) }
-output "keytab" { value = nonsensitive(substr(pleiad_cluster_login.shop.files_base64["keytab"], 0, 4)) }
-output "path"   { value = nonsensitive(pleiad_cluster_login.shop.variables["DB_CONFIG"]) }
+output "config" { value = nonsensitive(base64decode(pleiad_cluster_login.shop.environment.files_base64["db.conf"])) }
+output "keytab" { value = nonsensitive(substr(pleiad_cluster_login.shop.environment.files_base64["keytab"], 0, 4)) }
+output "path"   { value = nonsensitive(pleiad_cluster_login.shop.environment.variables["DB_CONFIG"]) }
 `
 
 func TestLoginHasTheFilesOfItsType(t *testing.T) {
