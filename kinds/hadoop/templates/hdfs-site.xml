@@ -16,11 +16,8 @@
 
   <!-- A write continues with two copies if there is no third node, and never with one. -->
   <property><name>dfs.client.block.write.replace-datanode-on-failure.min-replication</name><value>2</value></property>
+  <property><name>dfs.client.block.write.locateFollowingBlock.retries</name><value>8</value></property>
   <property><name>dfs.client.write.exclude.nodes.cache.expiry.interval.millis</name><value>20000</value></property>
-
-  <!-- A client often closes a file just before the NameNode has heard of its second copy. The pauses double, up to 100 seconds in all. -->
-  <property><name>dfs.client.block.write.locateFollowingBlock.initial.delay.ms</name><value>25</value></property>
-  <property><name>dfs.client.block.write.locateFollowingBlock.retries</name><value>12</value></property>
 
   <!-- If all nodes of a write have restarted, nobody can read its file until the NameNode has closed it. -->
   <property><name>dfs.client.write.recover.lease.on.close.exception</name><value>true</value></property>
