@@ -39,7 +39,7 @@ func compareRates(t *testing.T, b *box, folder string) {
 		k.shape[r.Name] = 0
 	}
 	k.shape["server"] = 3
-	k.options = append(k.options, "--data-disk-size", "8") // the free space that btrfs reports swings by a gigabyte under load
+	k.options = append(k.options, "--data-disk-size", "8") // with 2 GB on btrfs, HDFS runs out of space under its load
 
 	k.create(t)
 	b.run(t, 5*time.Minute, "cluster", "backup", "create", k.name) // it opens a change log, and the next is an hour away
