@@ -23,19 +23,13 @@ for address in $(lost_members "$known"); do
   echo "DataReplicated: the member $address is down and belongs to no node; if no node is being replaced, run the action remove-lost-members"
 done
 
-# The superuser could still write to a full disk.
-if ! repairs=$(CQL_GROUP=writer CQL_SECONDS=5 rows 2>/dev/null <<CQL
-CONSISTENCY QUORUM;
-INSERT INTO pleiad.health (node) VALUES ('$NAME');
-SELECT JSON host FROM pleiad.repairs WHERE failed = true ALLOW FILTERING;
-CQL
-); then
+if ! unrepaired=$(python3 /usr/local/lib/cassandra/probe.py "$NAME" 2>/dev/null); then
   echo "WritesPossible: a write does not reach a quorum; see which nodes are down or have a full disk with 'pleiad cluster check'"
   own_tables | CQL_SECONDS=3 cql >/dev/null 2>&1 || true # a user may have dropped them
   exit
 fi
 
-for host in $(echo "$repairs" | jq --raw-output .host); do
+for host in $unrepaired; do
   ask HostIdToEndpoint ".HostIdToEndpoint[\"$host\"] | values
     | \"DataRepaired: the last repair on \\(.) has failed, and deleted rows can return without one; run the action repair on that node to see why\""
 done

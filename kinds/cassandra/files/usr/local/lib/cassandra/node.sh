@@ -96,9 +96,9 @@ cql_as() (
   sed '1{/^WARNING: cqlsh was built against/d}' "$home/output"
 )
 
-# cql [HOST] runs the statements on the standard input as the superuser, or with the rights of $CQL_GROUP.
+# cql [HOST] runs the statements on the standard input as the superuser.
 cql() {
-  cql_account=$(grep -m 1 " ${CQL_GROUP:-admin} " /etc/cassandra/accounts)
+  cql_account=$(grep -m 1 ' admin ' /etc/cassandra/accounts)
   cql_as "${cql_account%% *}" "${cql_account##* }" "${1:-127.0.0.1}"
 }
 
