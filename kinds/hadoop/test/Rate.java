@@ -1,8 +1,8 @@
 import java.io.IOException;
 import java.util.Random;
-import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.util.GenericOptionsParser;
 
 /** Prints the kilobytes per second with which it fills a folder with files of 32 MB. */
 public class Rate {
@@ -10,8 +10,8 @@ public class Rate {
   private static final int MEGABYTES = 32;
 
   public static void main(String[] args) throws IOException {
-    var folder = new Path(args[0]);
-    var hdfs = folder.getFileSystem(new Configuration());
+    var folder = new Path("/rate");
+    var hdfs = folder.getFileSystem(new GenericOptionsParser(args).getConfiguration());
 
     fill(hdfs, folder); // lets Java compile the code
 
