@@ -110,7 +110,7 @@ def complete(roster: str) -> None:
 
     def attempt() -> None:
         active = NameNode.active()
-        missing = wanted - {d.address for d in active.datanodes()}
+        missing = wanted - {d.address for d in active.live_datanodes()}
 
         require(not missing, f"the NameNode does not know {', '.join(sorted(missing))} yet")
         require(Hdfs(active.web).is_set_up(), "HDFS does not have its folders yet")

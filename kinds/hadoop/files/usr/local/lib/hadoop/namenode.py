@@ -61,7 +61,7 @@ class NameNode:
         return counts["LowRedundancyBlocks"] + counts["PendingReconstructionBlocks"] - counts["MissingBlocks"]
 
     def datanodes(self) -> list[DataNode]:
-        """Includes those that count as dead, but whose copies count until the next check, which can be minutes away."""
+        """Includes the expired ones. The NameNode counts their copies until its next check, which can be minutes away."""
         live = self.live_datanodes()
         if not live:
             return []
