@@ -6,6 +6,7 @@ import org.apache.hadoop.util.GenericOptionsParser;
 
 /** Prints the kilobytes per second with which it fills a folder with files of 32 MB. */
 public class Rate {
+  private static final int PASSES = 3;
   private static final int FILES = 16;
   private static final int MEGABYTES = 32;
 
@@ -16,8 +17,10 @@ public class Rate {
     fill(hdfs, folder); // lets Java compile the code
 
     long began = System.nanoTime();
-    fill(hdfs, folder);
-    System.out.println(Math.round(FILES * MEGABYTES * 1024 / ((System.nanoTime() - began) / 1e9)));
+    for (int pass = 0; pass < PASSES; pass++) {
+      fill(hdfs, folder);
+    }
+    System.out.println(Math.round(PASSES * FILES * MEGABYTES * 1024 / ((System.nanoTime() - began) / 1e9)));
 
     hdfs.delete(folder, true);
   }

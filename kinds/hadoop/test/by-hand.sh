@@ -79,7 +79,7 @@ start() {
   shift 2
 
   for port; do
-    address=$(grep "server-${port%/*}" /run/hadoop/hosts | cut -d ' ' -f 1)
+    address=$(jq --raw-output --arg slot "${port%/*}" '.[$slot]' /run/hadoop/servers.json)
     code="until : </dev/tcp/$address/${port#*/}; do sleep 1; done 2>/dev/null; $code"
   done
 
