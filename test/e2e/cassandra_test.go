@@ -20,7 +20,9 @@ const cqlClient = ". /test/client.sh\n"
 func TestCassandra(t *testing.T) {
 	goThroughParts(t, "cassandra", map[string]int{"server": 3, "worker": 0}, []kindPart{
 		{"losses", "cassandra", []mishap{{"power", cutPower}, {"disk", loseCassandraDisk}, {"undo", deleteAndBringBack}}},
-		{"sizes", "cassandra", []mishap{{"refusals", refuseCassandraChanges}, {"worker", addAndRemoveCassandraWorker}, {"copy", copyCassandra}}},
+		{"sizes", "cassandra", []mishap{
+			{"refusals", refuseCassandraChanges}, {"worker", addAndRemoveCassandraWorker}, {"copy", copyCassandra}, {"smaller", copyCassandraToOneNode},
+		}},
 		{"disasters", "cassandra", []mishap{{"racks", expectCassandraRacks}, {"lost member", strandCassandraWorker}, {"recovery", recoverFromBackup}}},
 		{"upgrade", "cassandra-earlier", []mishap{{"upgrade", upgradeCassandra}}},
 		{"reports", "cassandra", cassandraReports},
@@ -126,6 +128,20 @@ func copyCassandra(t *testing.T, d database) {
 
 	d.client.connect(t, d.name)
 	d.expect(t, "done", cqlClient+`cql 'DROP KEYSPACE "Shop"' && echo done`)
+}
+
+// copyCassandraToOneNode loads keyspaces with three copies, as a recovery does after the cluster has shrunk.
+func copyCassandraToOneNode(t *testing.T, d database) {
+	backup := get[model.ClusterBackup](t, d.b, "cluster", "backup", "create", d.name)
+
+	twin := d.name + "-single"
+	d.createCluster(t, twin, "--from-backup", backup.ID, "--role", "server=1")
+	d.client.connect(t, twin)
+	d.client.readAll(t)
+	d.expect(t, ": '1'}", cqlClient+"cql 'DESCRIBE KEYSPACE trial' | grep 'CREATE KEYSPACE'")
+	d.b.run(t, 10*time.Minute, "cluster", "delete", twin, "--delete-volumes")
+
+	d.client.connect(t, d.name)
 }
 
 func upgradeCassandra(t *testing.T, d database) {
