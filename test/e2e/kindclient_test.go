@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -74,6 +75,8 @@ func (c *kindClient) connect(t *testing.T, cluster string) {
 func (c *kindClient) try(ctx context.Context, stage, script string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "unshare", append([]string{"--mount", "--pid", "--kill-child", "sh", "-c", inRoot, "sh", c.root, "/test/" + script}, args...)...)
 	cmd.Env = append(os.Environ(), "STAGE="+stage)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // it must not outlive the bridge of a test that is killed
+
 	out, err := cmd.Output()
 	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s: %w\n%s%s", script, err, tail(out, 2000), tail(failed.Stderr, 2000))
