@@ -194,7 +194,12 @@ func repairCassandra(t *testing.T, d database) {
 	d.on(t, behind, hasRow)
 	d.expect(t, "(3 rows)", cqlClient+"cql 'SELECT host FROM pleiad.repairs WHERE failed = false ALLOW FILTERING'")
 
+	d.on(t, behind, `ln -s /bin/false /run/nodetool && ! PATH=/run:$PATH cassandra-repair now`)
+	awaitCondition(t, d.b, d.name, 2*time.Minute, "DataRepaired", "False", d.b.machine(t, behind).address)
+
 	d.b.run(t, 10*time.Minute, "cluster", "run", d.name, "repair", "--node", behind.Name)
+	awaitCondition(t, d.b, d.name, 2*time.Minute, "DataRepaired", "True", "")
+
 	d.b.run(t, 10*time.Minute, "cluster", "run", d.name, "remove-lost-members")
 }
 
