@@ -86,9 +86,13 @@ func (c *kindClient) try(ctx context.Context, stage, script string, args ...stri
 
 // tryWrite stores a new value, and remembers it if the cluster acknowledges it.
 func (c *kindClient) tryWrite(ctx context.Context, key string) error {
+	return c.tryValue(ctx, key, rand.Text())
+}
+
+func (c *kindClient) tryValue(ctx context.Context, key, value string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	value := rand.Text()
+
 	if _, err := c.try(ctx, "", "write.sh", key, value); err != nil {
 		return err
 	}
@@ -98,11 +102,13 @@ func (c *kindClient) tryWrite(ctx context.Context, key string) error {
 	return nil
 }
 
+// write repeats the same value, because an attempt that has timed out can still arrive after a later one.
 func (c *kindClient) write(t *testing.T, key string) {
 	t.Helper()
 	if c.has("write.sh") {
+		value := rand.Text()
 		eventually(t, "the cluster takes a write", 8*time.Minute, func() (bool, string) {
-			err := c.tryWrite(t.Context(), key)
+			err := c.tryValue(t.Context(), key, value)
 			return err == nil, fmt.Sprint(err)
 		})
 	}
