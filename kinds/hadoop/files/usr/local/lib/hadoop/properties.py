@@ -134,6 +134,8 @@ def datanode(this: Node) -> Properties:
         # Otherwise a power cut of all nodes loses files that were closed.
         "dfs.datanode.synconclose": "true",
         "dfs.datanode.du.reserved": reserve(this),
+        # WebHDFS closes each file twice, and would log a failed recovery for it.
+        "dfs.client.write.recover.lease.on.close.exception": "false",
     }
 
 
