@@ -19,7 +19,7 @@ func TestHadoop(t *testing.T) {
 		{"losses", "hadoop", []mishap{{"power", cutPower}, {"disk", loseNameNodeDisk}, {"undo", deleteAndBringBack}}},
 		{"operation", "hadoop", []mishap{
 			{"refusals", refuseHadoopChanges}, {"logins", connectToHadoop}, {"failover", failOverHadoop}, {"metrics", readHadoopMetrics},
-			{"safe mode", leaveSafeMode}, {"full", fillHadoop},
+			{"log", expectQuietWebHDFS}, {"safe mode", leaveSafeMode}, {"full", fillHadoop},
 		}},
 		{"resizes", "hadoop", []mishap{{"grow and shrink", addAndRemoveStorage}, {"replace", replaceStorage}, {"force", forceOutStorage}}},
 		{"copy", "hadoop", []mishap{{"copy", copyHadoop}, {"recovery", recoverFromBackup}}},
@@ -139,6 +139,15 @@ func readHadoopMetrics(t *testing.T, d database) {
 for line in 'namenode_num_live_data_nodes 3' 'namenode_missing_blocks 0' 'journalnode_up 1' 'datanode_num_failed_volumes 0'; do
   echo "$metrics" | grep -x "hadoop_$line" || { echo "got $metrics, want $line" && exit 1; }
 done`)
+}
+
+// expectQuietWebHDFS looks for a stack trace that the health check would repeat with each of its writes.
+func expectQuietWebHDFS(t *testing.T, d database) {
+	d.client.write(t, "quiet")
+
+	for _, node := range d.others(t, model.VM{}) {
+		d.on(t, node, "! journalctl --unit hadoop-datanode | grep 'Fail to recover lease'")
+	}
 }
 
 func leaveSafeMode(t *testing.T, d database) {
