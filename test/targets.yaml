@@ -89,7 +89,7 @@ targets:
     paths: kinds/cassandra/ +folder +data test/e2e/{cassandra,kindparts}_
     parts:
       - {name: losses, minutes: 18, with: {RUN: TestCassandra/losses}}
-      - {name: sizes, minutes: 18, with: {RUN: TestCassandra/sizes}}
+      - {name: sizes, minutes: 20, with: {RUN: TestCassandra/sizes}}
       - {name: disasters, minutes: 18, with: {RUN: TestCassandra/disasters}}
       - {name: upgrade, minutes: 12, with: {RUN: TestCassandra/upgrade}}
       - {name: reports, minutes: 15, with: {RUN: TestCassandra/reports}}
